@@ -598,8 +598,10 @@ export interface Methods {
     missingObjectCount?: string; commit: string; upgrade: { supportedFormat: number; usedFormat: number;
     requiredFormat: number; rollbackRelease: string; members: Array<{ nodeId: string; supportedFormat: number;
     release: string }>; isLimited: boolean }; backups: { destination: string; lastSuccessUnixMs: string;
-    lastBackupId: string; everyMs: string; isRunning: boolean; error: string; isOnDataDisk: boolean;
-    isUnowned: boolean }; configDifferences: Array<{ key: string; groups: Array<{ nodeIds: Array<string> }> }> }];
+    lastBackupId: string; everyMs: string; isRunning: boolean; error: string; isOnDataDisk: boolean; isUnowned: boolean;
+    series: string; isEncrypted: boolean; verifyEveryMs: string; lastVerifiedUnixMs: string; damagedCount: number;
+    histories: Array<{ backupId: string; unixMs: string; host: string }> }; configDifferences: Array<{ key: string;
+    groups: Array<{ nodeIds: Array<string> }> }> }];
   TransferLeadership: [{ targetNodeId?: string }, { leaderId: string; term: string }];
   Compact: [Empty, { damagedFolders: Array<string>; deletedObjectCount?: string }];
   ListKeys: [{ afterKey?: string; limit?: number; prefix?: string }, { keys: Array<string>; hasMore: boolean }];

@@ -585,17 +585,23 @@ func (x *NodeGroup) GetNodeIds() []string {
 
 // With backups.dir, of this node's series. With backups.s3, of the cluster's.
 type BackupsStatus struct {
-	state             protoimpl.MessageState `protogen:"open.v1"`
-	Destination       string                 `protobuf:"bytes,1,opt,name=destination,proto3" json:"destination,omitempty"`                                           // a folder, or "s3://BUCKET/PREFIX"
-	LastSuccessUnixMs int64                  `protobuf:"varint,2,opt,name=last_success_unix_ms,json=lastSuccessUnixMs,proto3" json:"last_success_unix_ms,omitempty"` // of the last run that stored a backup or found no change; 0: none
-	LastBackupId      string                 `protobuf:"bytes,3,opt,name=last_backup_id,json=lastBackupId,proto3" json:"last_backup_id,omitempty"`
-	EveryMs           uint64                 `protobuf:"varint,4,opt,name=every_ms,json=everyMs,proto3" json:"every_ms,omitempty"`
-	IsRunning         bool                   `protobuf:"varint,5,opt,name=is_running,json=isRunning,proto3" json:"is_running,omitempty"`
-	Error             string                 `protobuf:"bytes,6,opt,name=error,proto3" json:"error,omitempty"`                                        // why the last run failed, or what the current one waits for; empty: all is well
-	IsOnDataDisk      bool                   `protobuf:"varint,7,opt,name=is_on_data_disk,json=isOnDataDisk,proto3" json:"is_on_data_disk,omitempty"` // the folder is on the file system of the data_dir, and is lost with it
-	IsUnowned         bool                   `protobuf:"varint,8,opt,name=is_unowned,json=isUnowned,proto3" json:"is_unowned,omitempty"`              // nothing is pruned, because this node may be a copy of another
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	Destination        string                 `protobuf:"bytes,1,opt,name=destination,proto3" json:"destination,omitempty"`                                           // a folder, or "s3://BUCKET/PREFIX"
+	LastSuccessUnixMs  int64                  `protobuf:"varint,2,opt,name=last_success_unix_ms,json=lastSuccessUnixMs,proto3" json:"last_success_unix_ms,omitempty"` // of the last run that stored a backup or found no change; 0: none
+	LastBackupId       string                 `protobuf:"bytes,3,opt,name=last_backup_id,json=lastBackupId,proto3" json:"last_backup_id,omitempty"`
+	EveryMs            uint64                 `protobuf:"varint,4,opt,name=every_ms,json=everyMs,proto3" json:"every_ms,omitempty"`
+	IsRunning          bool                   `protobuf:"varint,5,opt,name=is_running,json=isRunning,proto3" json:"is_running,omitempty"`
+	Error              string                 `protobuf:"bytes,6,opt,name=error,proto3" json:"error,omitempty"`                                        // why the last run failed, or what the current one waits for; empty: all is well
+	IsOnDataDisk       bool                   `protobuf:"varint,7,opt,name=is_on_data_disk,json=isOnDataDisk,proto3" json:"is_on_data_disk,omitempty"` // the folder is on the file system of the data_dir, and is lost with it
+	IsUnowned          bool                   `protobuf:"varint,8,opt,name=is_unowned,json=isUnowned,proto3" json:"is_unowned,omitempty"`              // nothing is pruned, because this node may be a copy of another
+	Series             string                 `protobuf:"bytes,9,opt,name=series,proto3" json:"series,omitempty"`                                      // its folder in the destination: the cluster's id, unless it is encrypted
+	IsEncrypted        bool                   `protobuf:"varint,10,opt,name=is_encrypted,json=isEncrypted,proto3" json:"is_encrypted,omitempty"`
+	VerifyEveryMs      uint64                 `protobuf:"varint,11,opt,name=verify_every_ms,json=verifyEveryMs,proto3" json:"verify_every_ms,omitempty"`                  // 0: never
+	LastVerifiedUnixMs int64                  `protobuf:"varint,12,opt,name=last_verified_unix_ms,json=lastVerifiedUnixMs,proto3" json:"last_verified_unix_ms,omitempty"` // the end of the last complete verification; 0: none
+	DamagedCount       uint32                 `protobuf:"varint,13,opt,name=damaged_count,json=damagedCount,proto3" json:"damaged_count,omitempty"`                       // kept backups that cannot be restored whole
+	Histories          []*BackupHistory       `protobuf:"bytes,14,rep,name=histories,proto3" json:"histories,omitempty"`                                                  // up to 8; empty unless several have written the series
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *BackupsStatus) Reset() {
@@ -684,6 +690,109 @@ func (x *BackupsStatus) GetIsUnowned() bool {
 	return false
 }
 
+func (x *BackupsStatus) GetSeries() string {
+	if x != nil {
+		return x.Series
+	}
+	return ""
+}
+
+func (x *BackupsStatus) GetIsEncrypted() bool {
+	if x != nil {
+		return x.IsEncrypted
+	}
+	return false
+}
+
+func (x *BackupsStatus) GetVerifyEveryMs() uint64 {
+	if x != nil {
+		return x.VerifyEveryMs
+	}
+	return 0
+}
+
+func (x *BackupsStatus) GetLastVerifiedUnixMs() int64 {
+	if x != nil {
+		return x.LastVerifiedUnixMs
+	}
+	return 0
+}
+
+func (x *BackupsStatus) GetDamagedCount() uint32 {
+	if x != nil {
+		return x.DamagedCount
+	}
+	return 0
+}
+
+func (x *BackupsStatus) GetHistories() []*BackupHistory {
+	if x != nil {
+		return x.Histories
+	}
+	return nil
+}
+
+// The newest backup of a cluster, or of a copy of it that has gone its own way.
+type BackupHistory struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	BackupId      string                 `protobuf:"bytes,1,opt,name=backup_id,json=backupId,proto3" json:"backup_id,omitempty"`
+	UnixMs        int64                  `protobuf:"varint,2,opt,name=unix_ms,json=unixMs,proto3" json:"unix_ms,omitempty"`
+	Host          string                 `protobuf:"bytes,3,opt,name=host,proto3" json:"host,omitempty"` // empty: unknown
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BackupHistory) Reset() {
+	*x = BackupHistory{}
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackupHistory) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackupHistory) ProtoMessage() {}
+
+func (x *BackupHistory) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackupHistory.ProtoReflect.Descriptor instead.
+func (*BackupHistory) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *BackupHistory) GetBackupId() string {
+	if x != nil {
+		return x.BackupId
+	}
+	return ""
+}
+
+func (x *BackupHistory) GetUnixMs() int64 {
+	if x != nil {
+		return x.UnixMs
+	}
+	return 0
+}
+
+func (x *BackupHistory) GetHost() string {
+	if x != nil {
+		return x.Host
+	}
+	return ""
+}
+
 type TakeBackupRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// First makes this node the one that prunes its backups, in place of any copy of it. Also needs
@@ -695,7 +804,7 @@ type TakeBackupRequest struct {
 
 func (x *TakeBackupRequest) Reset() {
 	*x = TakeBackupRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[8]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -707,7 +816,7 @@ func (x *TakeBackupRequest) String() string {
 func (*TakeBackupRequest) ProtoMessage() {}
 
 func (x *TakeBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[8]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -720,7 +829,7 @@ func (x *TakeBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeBackupRequest.ProtoReflect.Descriptor instead.
 func (*TakeBackupRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{8}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *TakeBackupRequest) GetTakeOwnership() bool {
@@ -742,7 +851,7 @@ type TakeBackupResponse struct {
 
 func (x *TakeBackupResponse) Reset() {
 	*x = TakeBackupResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[9]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -754,7 +863,7 @@ func (x *TakeBackupResponse) String() string {
 func (*TakeBackupResponse) ProtoMessage() {}
 
 func (x *TakeBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[9]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -767,7 +876,7 @@ func (x *TakeBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TakeBackupResponse.ProtoReflect.Descriptor instead.
 func (*TakeBackupResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{9}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *TakeBackupResponse) GetBackupId() string {
@@ -813,7 +922,7 @@ type UpgradeStatus struct {
 
 func (x *UpgradeStatus) Reset() {
 	*x = UpgradeStatus{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[10]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -825,7 +934,7 @@ func (x *UpgradeStatus) String() string {
 func (*UpgradeStatus) ProtoMessage() {}
 
 func (x *UpgradeStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[10]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -838,7 +947,7 @@ func (x *UpgradeStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeStatus.ProtoReflect.Descriptor instead.
 func (*UpgradeStatus) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{10}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *UpgradeStatus) GetSupportedFormat() uint32 {
@@ -895,7 +1004,7 @@ type MemberFormat struct {
 
 func (x *MemberFormat) Reset() {
 	*x = MemberFormat{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[11]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -907,7 +1016,7 @@ func (x *MemberFormat) String() string {
 func (*MemberFormat) ProtoMessage() {}
 
 func (x *MemberFormat) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[11]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -920,7 +1029,7 @@ func (x *MemberFormat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberFormat.ProtoReflect.Descriptor instead.
 func (*MemberFormat) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{11}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *MemberFormat) GetNodeId() string {
@@ -952,7 +1061,7 @@ type FinalizeUpgradeRequest struct {
 
 func (x *FinalizeUpgradeRequest) Reset() {
 	*x = FinalizeUpgradeRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[12]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -964,7 +1073,7 @@ func (x *FinalizeUpgradeRequest) String() string {
 func (*FinalizeUpgradeRequest) ProtoMessage() {}
 
 func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[12]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -977,7 +1086,7 @@ func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinalizeUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{12}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 type FinalizeUpgradeResponse struct {
@@ -989,7 +1098,7 @@ type FinalizeUpgradeResponse struct {
 
 func (x *FinalizeUpgradeResponse) Reset() {
 	*x = FinalizeUpgradeResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[13]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1001,7 +1110,7 @@ func (x *FinalizeUpgradeResponse) String() string {
 func (*FinalizeUpgradeResponse) ProtoMessage() {}
 
 func (x *FinalizeUpgradeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[13]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1014,7 +1123,7 @@ func (x *FinalizeUpgradeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeUpgradeResponse.ProtoReflect.Descriptor instead.
 func (*FinalizeUpgradeResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{13}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *FinalizeUpgradeResponse) GetUsedFormat() uint32 {
@@ -1038,7 +1147,7 @@ type AcmeStatus struct {
 
 func (x *AcmeStatus) Reset() {
 	*x = AcmeStatus{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[14]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1050,7 +1159,7 @@ func (x *AcmeStatus) String() string {
 func (*AcmeStatus) ProtoMessage() {}
 
 func (x *AcmeStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[14]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1063,7 +1172,7 @@ func (x *AcmeStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcmeStatus.ProtoReflect.Descriptor instead.
 func (*AcmeStatus) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{14}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AcmeStatus) GetNames() []string {
@@ -1120,7 +1229,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[15]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1132,7 +1241,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[15]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1145,7 +1254,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{15}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Member) GetNodeId() string {
@@ -1230,7 +1339,7 @@ type AddMemberRequest struct {
 
 func (x *AddMemberRequest) Reset() {
 	*x = AddMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[16]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1242,7 +1351,7 @@ func (x *AddMemberRequest) String() string {
 func (*AddMemberRequest) ProtoMessage() {}
 
 func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[16]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1255,7 +1364,7 @@ func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMemberRequest.ProtoReflect.Descriptor instead.
 func (*AddMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{16}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AddMemberRequest) GetNodeId() string {
@@ -1295,7 +1404,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[17]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1307,7 +1416,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[17]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1320,7 +1429,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{17}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RemoveMemberRequest) GetNodeId() string {
@@ -1340,7 +1449,7 @@ type ReplaceMemberRequest struct {
 
 func (x *ReplaceMemberRequest) Reset() {
 	*x = ReplaceMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[18]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1352,7 +1461,7 @@ func (x *ReplaceMemberRequest) String() string {
 func (*ReplaceMemberRequest) ProtoMessage() {}
 
 func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[18]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1365,7 +1474,7 @@ func (x *ReplaceMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceMemberRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{18}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ReplaceMemberRequest) GetOldNodeId() string {
@@ -1394,7 +1503,7 @@ type UpdateMemberRequest struct {
 
 func (x *UpdateMemberRequest) Reset() {
 	*x = UpdateMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[19]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1406,7 +1515,7 @@ func (x *UpdateMemberRequest) String() string {
 func (*UpdateMemberRequest) ProtoMessage() {}
 
 func (x *UpdateMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[19]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1419,7 +1528,7 @@ func (x *UpdateMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateMemberRequest.ProtoReflect.Descriptor instead.
 func (*UpdateMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{19}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *UpdateMemberRequest) GetNodeId() string {
@@ -1459,7 +1568,7 @@ type PromoteMemberRequest struct {
 
 func (x *PromoteMemberRequest) Reset() {
 	*x = PromoteMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[20]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1471,7 +1580,7 @@ func (x *PromoteMemberRequest) String() string {
 func (*PromoteMemberRequest) ProtoMessage() {}
 
 func (x *PromoteMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[20]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1484,7 +1593,7 @@ func (x *PromoteMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteMemberRequest.ProtoReflect.Descriptor instead.
 func (*PromoteMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{20}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PromoteMemberRequest) GetNodeId() string {
@@ -1503,7 +1612,7 @@ type DemoteMemberRequest struct {
 
 func (x *DemoteMemberRequest) Reset() {
 	*x = DemoteMemberRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[21]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1515,7 +1624,7 @@ func (x *DemoteMemberRequest) String() string {
 func (*DemoteMemberRequest) ProtoMessage() {}
 
 func (x *DemoteMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[21]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1528,7 +1637,7 @@ func (x *DemoteMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DemoteMemberRequest.ProtoReflect.Descriptor instead.
 func (*DemoteMemberRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{21}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DemoteMemberRequest) GetNodeId() string {
@@ -1547,7 +1656,7 @@ type MembersResponse struct {
 
 func (x *MembersResponse) Reset() {
 	*x = MembersResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[22]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1559,7 +1668,7 @@ func (x *MembersResponse) String() string {
 func (*MembersResponse) ProtoMessage() {}
 
 func (x *MembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[22]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1572,7 +1681,7 @@ func (x *MembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembersResponse.ProtoReflect.Descriptor instead.
 func (*MembersResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{22}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *MembersResponse) GetMembers() []*Member {
@@ -1591,7 +1700,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[23]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1603,7 +1712,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[23]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1616,7 +1725,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{23}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *TransferLeadershipRequest) GetTargetNodeId() string {
@@ -1636,7 +1745,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[24]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1648,7 +1757,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[24]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1661,7 +1770,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{24}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *TransferLeadershipResponse) GetLeaderId() string {
@@ -1686,7 +1795,7 @@ type CompactRequest struct {
 
 func (x *CompactRequest) Reset() {
 	*x = CompactRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[25]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1698,7 +1807,7 @@ func (x *CompactRequest) String() string {
 func (*CompactRequest) ProtoMessage() {}
 
 func (x *CompactRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[25]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1711,7 +1820,7 @@ func (x *CompactRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactRequest.ProtoReflect.Descriptor instead.
 func (*CompactRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{25}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{26}
 }
 
 type CompactResponse struct {
@@ -1728,7 +1837,7 @@ type CompactResponse struct {
 
 func (x *CompactResponse) Reset() {
 	*x = CompactResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[26]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1740,7 +1849,7 @@ func (x *CompactResponse) String() string {
 func (*CompactResponse) ProtoMessage() {}
 
 func (x *CompactResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[26]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1753,7 +1862,7 @@ func (x *CompactResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompactResponse.ProtoReflect.Descriptor instead.
 func (*CompactResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{26}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CompactResponse) GetDamagedFolders() []string {
@@ -1801,7 +1910,7 @@ type MoveFilesRequest struct {
 
 func (x *MoveFilesRequest) Reset() {
 	*x = MoveFilesRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[27]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1813,7 +1922,7 @@ func (x *MoveFilesRequest) String() string {
 func (*MoveFilesRequest) ProtoMessage() {}
 
 func (x *MoveFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[27]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1826,7 +1935,7 @@ func (x *MoveFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveFilesRequest.ProtoReflect.Descriptor instead.
 func (*MoveFilesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{27}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *MoveFilesRequest) GetTo() string {
@@ -1855,7 +1964,7 @@ type MoveFilesResponse struct {
 
 func (x *MoveFilesResponse) Reset() {
 	*x = MoveFilesResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[28]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1867,7 +1976,7 @@ func (x *MoveFilesResponse) String() string {
 func (*MoveFilesResponse) ProtoMessage() {}
 
 func (x *MoveFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[28]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1880,7 +1989,7 @@ func (x *MoveFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveFilesResponse.ProtoReflect.Descriptor instead.
 func (*MoveFilesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{28}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *MoveFilesResponse) GetFileCount() uint64 {
@@ -1919,7 +2028,7 @@ type OwnFilesRequest struct {
 
 func (x *OwnFilesRequest) Reset() {
 	*x = OwnFilesRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[29]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1931,7 +2040,7 @@ func (x *OwnFilesRequest) String() string {
 func (*OwnFilesRequest) ProtoMessage() {}
 
 func (x *OwnFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[29]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1944,7 +2053,7 @@ func (x *OwnFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnFilesRequest.ProtoReflect.Descriptor instead.
 func (*OwnFilesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{29}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{30}
 }
 
 type OwnFilesResponse struct {
@@ -1957,7 +2066,7 @@ type OwnFilesResponse struct {
 
 func (x *OwnFilesResponse) Reset() {
 	*x = OwnFilesResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[30]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1969,7 +2078,7 @@ func (x *OwnFilesResponse) String() string {
 func (*OwnFilesResponse) ProtoMessage() {}
 
 func (x *OwnFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[30]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1982,7 +2091,7 @@ func (x *OwnFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnFilesResponse.ProtoReflect.Descriptor instead.
 func (*OwnFilesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{30}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *OwnFilesResponse) GetBucket() string {
@@ -2009,7 +2118,7 @@ type VerifyFilesRequest struct {
 
 func (x *VerifyFilesRequest) Reset() {
 	*x = VerifyFilesRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[31]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2021,7 +2130,7 @@ func (x *VerifyFilesRequest) String() string {
 func (*VerifyFilesRequest) ProtoMessage() {}
 
 func (x *VerifyFilesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[31]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2034,7 +2143,7 @@ func (x *VerifyFilesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyFilesRequest.ProtoReflect.Descriptor instead.
 func (*VerifyFilesRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{31}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *VerifyFilesRequest) GetPageToken() string {
@@ -2063,7 +2172,7 @@ type VerifyFilesResponse struct {
 
 func (x *VerifyFilesResponse) Reset() {
 	*x = VerifyFilesResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[32]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2075,7 +2184,7 @@ func (x *VerifyFilesResponse) String() string {
 func (*VerifyFilesResponse) ProtoMessage() {}
 
 func (x *VerifyFilesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[32]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2088,7 +2197,7 @@ func (x *VerifyFilesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyFilesResponse.ProtoReflect.Descriptor instead.
 func (*VerifyFilesResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{32}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *VerifyFilesResponse) GetFileCount() uint64 {
@@ -2130,7 +2239,7 @@ type DamagedFile struct {
 
 func (x *DamagedFile) Reset() {
 	*x = DamagedFile{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[33]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2142,7 +2251,7 @@ func (x *DamagedFile) String() string {
 func (*DamagedFile) ProtoMessage() {}
 
 func (x *DamagedFile) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[33]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2155,7 +2264,7 @@ func (x *DamagedFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DamagedFile.ProtoReflect.Descriptor instead.
 func (*DamagedFile) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{33}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *DamagedFile) GetFileId() string {
@@ -2190,7 +2299,7 @@ type ListKeysRequest struct {
 
 func (x *ListKeysRequest) Reset() {
 	*x = ListKeysRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[34]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2202,7 +2311,7 @@ func (x *ListKeysRequest) String() string {
 func (*ListKeysRequest) ProtoMessage() {}
 
 func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[34]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2215,7 +2324,7 @@ func (x *ListKeysRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysRequest.ProtoReflect.Descriptor instead.
 func (*ListKeysRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{34}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ListKeysRequest) GetAfterKey() string {
@@ -2249,7 +2358,7 @@ type ListKeysResponse struct {
 
 func (x *ListKeysResponse) Reset() {
 	*x = ListKeysResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[35]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2261,7 +2370,7 @@ func (x *ListKeysResponse) String() string {
 func (*ListKeysResponse) ProtoMessage() {}
 
 func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[35]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2274,7 +2383,7 @@ func (x *ListKeysResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListKeysResponse.ProtoReflect.Descriptor instead.
 func (*ListKeysResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{35}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ListKeysResponse) GetKeys() []string {
@@ -2299,7 +2408,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[36]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2311,7 +2420,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[36]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2324,7 +2433,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{36}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{37}
 }
 
 type BackupChunk struct {
@@ -2337,7 +2446,7 @@ type BackupChunk struct {
 
 func (x *BackupChunk) Reset() {
 	*x = BackupChunk{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[37]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2349,7 +2458,7 @@ func (x *BackupChunk) String() string {
 func (*BackupChunk) ProtoMessage() {}
 
 func (x *BackupChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[37]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2362,7 +2471,7 @@ func (x *BackupChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupChunk.ProtoReflect.Descriptor instead.
 func (*BackupChunk) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{37}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *BackupChunk) GetHeader() *BackupHeader {
@@ -2398,7 +2507,7 @@ type BackupHeader struct {
 
 func (x *BackupHeader) Reset() {
 	*x = BackupHeader{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[38]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2410,7 +2519,7 @@ func (x *BackupHeader) String() string {
 func (*BackupHeader) ProtoMessage() {}
 
 func (x *BackupHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[38]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2423,7 +2532,7 @@ func (x *BackupHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupHeader.ProtoReflect.Descriptor instead.
 func (*BackupHeader) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{38}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *BackupHeader) GetFormat() uint32 {
@@ -2519,7 +2628,7 @@ type BucketFiles struct {
 
 func (x *BucketFiles) Reset() {
 	*x = BucketFiles{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[39]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2531,7 +2640,7 @@ func (x *BucketFiles) String() string {
 func (*BucketFiles) ProtoMessage() {}
 
 func (x *BucketFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[39]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2544,7 +2653,7 @@ func (x *BucketFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketFiles.ProtoReflect.Descriptor instead.
 func (*BucketFiles) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{39}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *BucketFiles) GetBucket() string {
@@ -2602,7 +2711,7 @@ type VerifyRequest struct {
 
 func (x *VerifyRequest) Reset() {
 	*x = VerifyRequest{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[40]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2614,7 +2723,7 @@ func (x *VerifyRequest) String() string {
 func (*VerifyRequest) ProtoMessage() {}
 
 func (x *VerifyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[40]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2627,7 +2736,7 @@ func (x *VerifyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyRequest.ProtoReflect.Descriptor instead.
 func (*VerifyRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{40}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{41}
 }
 
 type VerifyResponse struct {
@@ -2641,7 +2750,7 @@ type VerifyResponse struct {
 
 func (x *VerifyResponse) Reset() {
 	*x = VerifyResponse{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[41]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2653,7 +2762,7 @@ func (x *VerifyResponse) String() string {
 func (*VerifyResponse) ProtoMessage() {}
 
 func (x *VerifyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[41]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2666,7 +2775,7 @@ func (x *VerifyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyResponse.ProtoReflect.Descriptor instead.
 func (*VerifyResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{41}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *VerifyResponse) GetIndex() uint64 {
@@ -2703,7 +2812,7 @@ type VerifiedMember struct {
 
 func (x *VerifiedMember) Reset() {
 	*x = VerifiedMember{}
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[42]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2715,7 +2824,7 @@ func (x *VerifiedMember) String() string {
 func (*VerifiedMember) ProtoMessage() {}
 
 func (x *VerifiedMember) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_cluster_proto_msgTypes[42]
+	mi := &file_raftogram_v1_cluster_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2728,7 +2837,7 @@ func (x *VerifiedMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifiedMember.ProtoReflect.Descriptor instead.
 func (*VerifiedMember) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{42}
+	return file_raftogram_v1_cluster_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *VerifiedMember) GetNodeId() string {
@@ -2822,7 +2931,7 @@ const file_raftogram_v1_cluster_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
 	"\x06groups\x18\x02 \x03(\v2\x17.raftogram.v1.NodeGroupR\x06groups\"&\n" +
 	"\tNodeGroup\x12\x19\n" +
-	"\bnode_ids\x18\x01 \x03(\tR\anodeIds\"\x9e\x02\n" +
+	"\bnode_ids\x18\x01 \x03(\tR\anodeIds\"\x94\x04\n" +
 	"\rBackupsStatus\x12 \n" +
 	"\vdestination\x18\x01 \x01(\tR\vdestination\x12/\n" +
 	"\x14last_success_unix_ms\x18\x02 \x01(\x03R\x11lastSuccessUnixMs\x12$\n" +
@@ -2833,7 +2942,18 @@ const file_raftogram_v1_cluster_proto_rawDesc = "" +
 	"\x05error\x18\x06 \x01(\tR\x05error\x12%\n" +
 	"\x0fis_on_data_disk\x18\a \x01(\bR\fisOnDataDisk\x12\x1d\n" +
 	"\n" +
-	"is_unowned\x18\b \x01(\bR\tisUnowned\":\n" +
+	"is_unowned\x18\b \x01(\bR\tisUnowned\x12\x16\n" +
+	"\x06series\x18\t \x01(\tR\x06series\x12!\n" +
+	"\fis_encrypted\x18\n" +
+	" \x01(\bR\visEncrypted\x12&\n" +
+	"\x0fverify_every_ms\x18\v \x01(\x04R\rverifyEveryMs\x121\n" +
+	"\x15last_verified_unix_ms\x18\f \x01(\x03R\x12lastVerifiedUnixMs\x12#\n" +
+	"\rdamaged_count\x18\r \x01(\rR\fdamagedCount\x129\n" +
+	"\thistories\x18\x0e \x03(\v2\x1b.raftogram.v1.BackupHistoryR\thistories\"Y\n" +
+	"\rBackupHistory\x12\x1b\n" +
+	"\tbackup_id\x18\x01 \x01(\tR\bbackupId\x12\x17\n" +
+	"\aunix_ms\x18\x02 \x01(\x03R\x06unixMs\x12\x12\n" +
+	"\x04host\x18\x03 \x01(\tR\x04host\":\n" +
 	"\x11TakeBackupRequest\x12%\n" +
 	"\x0etake_ownership\x18\x01 \x01(\bR\rtakeOwnership\"\x90\x01\n" +
 	"\x12TakeBackupResponse\x12\x1b\n" +
@@ -3022,7 +3142,7 @@ func file_raftogram_v1_cluster_proto_rawDescGZIP() []byte {
 	return file_raftogram_v1_cluster_proto_rawDescData
 }
 
-var file_raftogram_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_raftogram_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
 var file_raftogram_v1_cluster_proto_goTypes = []any{
 	(*DiscoverRequest)(nil),            // 0: raftogram.v1.DiscoverRequest
 	(*DiscoverResponse)(nil),           // 1: raftogram.v1.DiscoverResponse
@@ -3032,101 +3152,103 @@ var file_raftogram_v1_cluster_proto_goTypes = []any{
 	(*ConfigDifference)(nil),           // 5: raftogram.v1.ConfigDifference
 	(*NodeGroup)(nil),                  // 6: raftogram.v1.NodeGroup
 	(*BackupsStatus)(nil),              // 7: raftogram.v1.BackupsStatus
-	(*TakeBackupRequest)(nil),          // 8: raftogram.v1.TakeBackupRequest
-	(*TakeBackupResponse)(nil),         // 9: raftogram.v1.TakeBackupResponse
-	(*UpgradeStatus)(nil),              // 10: raftogram.v1.UpgradeStatus
-	(*MemberFormat)(nil),               // 11: raftogram.v1.MemberFormat
-	(*FinalizeUpgradeRequest)(nil),     // 12: raftogram.v1.FinalizeUpgradeRequest
-	(*FinalizeUpgradeResponse)(nil),    // 13: raftogram.v1.FinalizeUpgradeResponse
-	(*AcmeStatus)(nil),                 // 14: raftogram.v1.AcmeStatus
-	(*Member)(nil),                     // 15: raftogram.v1.Member
-	(*AddMemberRequest)(nil),           // 16: raftogram.v1.AddMemberRequest
-	(*RemoveMemberRequest)(nil),        // 17: raftogram.v1.RemoveMemberRequest
-	(*ReplaceMemberRequest)(nil),       // 18: raftogram.v1.ReplaceMemberRequest
-	(*UpdateMemberRequest)(nil),        // 19: raftogram.v1.UpdateMemberRequest
-	(*PromoteMemberRequest)(nil),       // 20: raftogram.v1.PromoteMemberRequest
-	(*DemoteMemberRequest)(nil),        // 21: raftogram.v1.DemoteMemberRequest
-	(*MembersResponse)(nil),            // 22: raftogram.v1.MembersResponse
-	(*TransferLeadershipRequest)(nil),  // 23: raftogram.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 24: raftogram.v1.TransferLeadershipResponse
-	(*CompactRequest)(nil),             // 25: raftogram.v1.CompactRequest
-	(*CompactResponse)(nil),            // 26: raftogram.v1.CompactResponse
-	(*MoveFilesRequest)(nil),           // 27: raftogram.v1.MoveFilesRequest
-	(*MoveFilesResponse)(nil),          // 28: raftogram.v1.MoveFilesResponse
-	(*OwnFilesRequest)(nil),            // 29: raftogram.v1.OwnFilesRequest
-	(*OwnFilesResponse)(nil),           // 30: raftogram.v1.OwnFilesResponse
-	(*VerifyFilesRequest)(nil),         // 31: raftogram.v1.VerifyFilesRequest
-	(*VerifyFilesResponse)(nil),        // 32: raftogram.v1.VerifyFilesResponse
-	(*DamagedFile)(nil),                // 33: raftogram.v1.DamagedFile
-	(*ListKeysRequest)(nil),            // 34: raftogram.v1.ListKeysRequest
-	(*ListKeysResponse)(nil),           // 35: raftogram.v1.ListKeysResponse
-	(*BackupRequest)(nil),              // 36: raftogram.v1.BackupRequest
-	(*BackupChunk)(nil),                // 37: raftogram.v1.BackupChunk
-	(*BackupHeader)(nil),               // 38: raftogram.v1.BackupHeader
-	(*BucketFiles)(nil),                // 39: raftogram.v1.BucketFiles
-	(*VerifyRequest)(nil),              // 40: raftogram.v1.VerifyRequest
-	(*VerifyResponse)(nil),             // 41: raftogram.v1.VerifyResponse
-	(*VerifiedMember)(nil),             // 42: raftogram.v1.VerifiedMember
+	(*BackupHistory)(nil),              // 8: raftogram.v1.BackupHistory
+	(*TakeBackupRequest)(nil),          // 9: raftogram.v1.TakeBackupRequest
+	(*TakeBackupResponse)(nil),         // 10: raftogram.v1.TakeBackupResponse
+	(*UpgradeStatus)(nil),              // 11: raftogram.v1.UpgradeStatus
+	(*MemberFormat)(nil),               // 12: raftogram.v1.MemberFormat
+	(*FinalizeUpgradeRequest)(nil),     // 13: raftogram.v1.FinalizeUpgradeRequest
+	(*FinalizeUpgradeResponse)(nil),    // 14: raftogram.v1.FinalizeUpgradeResponse
+	(*AcmeStatus)(nil),                 // 15: raftogram.v1.AcmeStatus
+	(*Member)(nil),                     // 16: raftogram.v1.Member
+	(*AddMemberRequest)(nil),           // 17: raftogram.v1.AddMemberRequest
+	(*RemoveMemberRequest)(nil),        // 18: raftogram.v1.RemoveMemberRequest
+	(*ReplaceMemberRequest)(nil),       // 19: raftogram.v1.ReplaceMemberRequest
+	(*UpdateMemberRequest)(nil),        // 20: raftogram.v1.UpdateMemberRequest
+	(*PromoteMemberRequest)(nil),       // 21: raftogram.v1.PromoteMemberRequest
+	(*DemoteMemberRequest)(nil),        // 22: raftogram.v1.DemoteMemberRequest
+	(*MembersResponse)(nil),            // 23: raftogram.v1.MembersResponse
+	(*TransferLeadershipRequest)(nil),  // 24: raftogram.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil), // 25: raftogram.v1.TransferLeadershipResponse
+	(*CompactRequest)(nil),             // 26: raftogram.v1.CompactRequest
+	(*CompactResponse)(nil),            // 27: raftogram.v1.CompactResponse
+	(*MoveFilesRequest)(nil),           // 28: raftogram.v1.MoveFilesRequest
+	(*MoveFilesResponse)(nil),          // 29: raftogram.v1.MoveFilesResponse
+	(*OwnFilesRequest)(nil),            // 30: raftogram.v1.OwnFilesRequest
+	(*OwnFilesResponse)(nil),           // 31: raftogram.v1.OwnFilesResponse
+	(*VerifyFilesRequest)(nil),         // 32: raftogram.v1.VerifyFilesRequest
+	(*VerifyFilesResponse)(nil),        // 33: raftogram.v1.VerifyFilesResponse
+	(*DamagedFile)(nil),                // 34: raftogram.v1.DamagedFile
+	(*ListKeysRequest)(nil),            // 35: raftogram.v1.ListKeysRequest
+	(*ListKeysResponse)(nil),           // 36: raftogram.v1.ListKeysResponse
+	(*BackupRequest)(nil),              // 37: raftogram.v1.BackupRequest
+	(*BackupChunk)(nil),                // 38: raftogram.v1.BackupChunk
+	(*BackupHeader)(nil),               // 39: raftogram.v1.BackupHeader
+	(*BucketFiles)(nil),                // 40: raftogram.v1.BucketFiles
+	(*VerifyRequest)(nil),              // 41: raftogram.v1.VerifyRequest
+	(*VerifyResponse)(nil),             // 42: raftogram.v1.VerifyResponse
+	(*VerifiedMember)(nil),             // 43: raftogram.v1.VerifiedMember
 }
 var file_raftogram_v1_cluster_proto_depIdxs = []int32{
 	2,  // 0: raftogram.v1.DiscoverResponse.nodes:type_name -> raftogram.v1.Node
-	15, // 1: raftogram.v1.StatusResponse.members:type_name -> raftogram.v1.Member
-	14, // 2: raftogram.v1.StatusResponse.acme:type_name -> raftogram.v1.AcmeStatus
-	10, // 3: raftogram.v1.StatusResponse.upgrade:type_name -> raftogram.v1.UpgradeStatus
+	16, // 1: raftogram.v1.StatusResponse.members:type_name -> raftogram.v1.Member
+	15, // 2: raftogram.v1.StatusResponse.acme:type_name -> raftogram.v1.AcmeStatus
+	11, // 3: raftogram.v1.StatusResponse.upgrade:type_name -> raftogram.v1.UpgradeStatus
 	7,  // 4: raftogram.v1.StatusResponse.backups:type_name -> raftogram.v1.BackupsStatus
 	5,  // 5: raftogram.v1.StatusResponse.config_differences:type_name -> raftogram.v1.ConfigDifference
 	6,  // 6: raftogram.v1.ConfigDifference.groups:type_name -> raftogram.v1.NodeGroup
-	11, // 7: raftogram.v1.UpgradeStatus.members:type_name -> raftogram.v1.MemberFormat
-	16, // 8: raftogram.v1.ReplaceMemberRequest.new:type_name -> raftogram.v1.AddMemberRequest
-	15, // 9: raftogram.v1.MembersResponse.members:type_name -> raftogram.v1.Member
-	32, // 10: raftogram.v1.OwnFilesResponse.check:type_name -> raftogram.v1.VerifyFilesResponse
-	33, // 11: raftogram.v1.VerifyFilesResponse.damaged_files:type_name -> raftogram.v1.DamagedFile
-	38, // 12: raftogram.v1.BackupChunk.header:type_name -> raftogram.v1.BackupHeader
-	39, // 13: raftogram.v1.BackupHeader.bucket_files:type_name -> raftogram.v1.BucketFiles
-	42, // 14: raftogram.v1.VerifyResponse.members:type_name -> raftogram.v1.VerifiedMember
-	3,  // 15: raftogram.v1.Cluster.Status:input_type -> raftogram.v1.StatusRequest
-	23, // 16: raftogram.v1.Cluster.TransferLeadership:input_type -> raftogram.v1.TransferLeadershipRequest
-	25, // 17: raftogram.v1.Cluster.Compact:input_type -> raftogram.v1.CompactRequest
-	34, // 18: raftogram.v1.Cluster.ListKeys:input_type -> raftogram.v1.ListKeysRequest
-	36, // 19: raftogram.v1.Cluster.Backup:input_type -> raftogram.v1.BackupRequest
-	8,  // 20: raftogram.v1.Cluster.TakeBackup:input_type -> raftogram.v1.TakeBackupRequest
-	40, // 21: raftogram.v1.Cluster.Verify:input_type -> raftogram.v1.VerifyRequest
-	27, // 22: raftogram.v1.Cluster.MoveFiles:input_type -> raftogram.v1.MoveFilesRequest
-	29, // 23: raftogram.v1.Cluster.OwnFiles:input_type -> raftogram.v1.OwnFilesRequest
-	31, // 24: raftogram.v1.Cluster.VerifyFiles:input_type -> raftogram.v1.VerifyFilesRequest
-	12, // 25: raftogram.v1.Cluster.FinalizeUpgrade:input_type -> raftogram.v1.FinalizeUpgradeRequest
-	16, // 26: raftogram.v1.Cluster.AddMember:input_type -> raftogram.v1.AddMemberRequest
-	17, // 27: raftogram.v1.Cluster.RemoveMember:input_type -> raftogram.v1.RemoveMemberRequest
-	18, // 28: raftogram.v1.Cluster.ReplaceMember:input_type -> raftogram.v1.ReplaceMemberRequest
-	19, // 29: raftogram.v1.Cluster.UpdateMember:input_type -> raftogram.v1.UpdateMemberRequest
-	16, // 30: raftogram.v1.Cluster.AddReplica:input_type -> raftogram.v1.AddMemberRequest
-	20, // 31: raftogram.v1.Cluster.PromoteMember:input_type -> raftogram.v1.PromoteMemberRequest
-	21, // 32: raftogram.v1.Cluster.DemoteMember:input_type -> raftogram.v1.DemoteMemberRequest
-	0,  // 33: raftogram.v1.Cluster.Discover:input_type -> raftogram.v1.DiscoverRequest
-	4,  // 34: raftogram.v1.Cluster.Status:output_type -> raftogram.v1.StatusResponse
-	24, // 35: raftogram.v1.Cluster.TransferLeadership:output_type -> raftogram.v1.TransferLeadershipResponse
-	26, // 36: raftogram.v1.Cluster.Compact:output_type -> raftogram.v1.CompactResponse
-	35, // 37: raftogram.v1.Cluster.ListKeys:output_type -> raftogram.v1.ListKeysResponse
-	37, // 38: raftogram.v1.Cluster.Backup:output_type -> raftogram.v1.BackupChunk
-	9,  // 39: raftogram.v1.Cluster.TakeBackup:output_type -> raftogram.v1.TakeBackupResponse
-	41, // 40: raftogram.v1.Cluster.Verify:output_type -> raftogram.v1.VerifyResponse
-	28, // 41: raftogram.v1.Cluster.MoveFiles:output_type -> raftogram.v1.MoveFilesResponse
-	30, // 42: raftogram.v1.Cluster.OwnFiles:output_type -> raftogram.v1.OwnFilesResponse
-	32, // 43: raftogram.v1.Cluster.VerifyFiles:output_type -> raftogram.v1.VerifyFilesResponse
-	13, // 44: raftogram.v1.Cluster.FinalizeUpgrade:output_type -> raftogram.v1.FinalizeUpgradeResponse
-	22, // 45: raftogram.v1.Cluster.AddMember:output_type -> raftogram.v1.MembersResponse
-	22, // 46: raftogram.v1.Cluster.RemoveMember:output_type -> raftogram.v1.MembersResponse
-	22, // 47: raftogram.v1.Cluster.ReplaceMember:output_type -> raftogram.v1.MembersResponse
-	22, // 48: raftogram.v1.Cluster.UpdateMember:output_type -> raftogram.v1.MembersResponse
-	22, // 49: raftogram.v1.Cluster.AddReplica:output_type -> raftogram.v1.MembersResponse
-	22, // 50: raftogram.v1.Cluster.PromoteMember:output_type -> raftogram.v1.MembersResponse
-	22, // 51: raftogram.v1.Cluster.DemoteMember:output_type -> raftogram.v1.MembersResponse
-	1,  // 52: raftogram.v1.Cluster.Discover:output_type -> raftogram.v1.DiscoverResponse
-	34, // [34:53] is the sub-list for method output_type
-	15, // [15:34] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	8,  // 7: raftogram.v1.BackupsStatus.histories:type_name -> raftogram.v1.BackupHistory
+	12, // 8: raftogram.v1.UpgradeStatus.members:type_name -> raftogram.v1.MemberFormat
+	17, // 9: raftogram.v1.ReplaceMemberRequest.new:type_name -> raftogram.v1.AddMemberRequest
+	16, // 10: raftogram.v1.MembersResponse.members:type_name -> raftogram.v1.Member
+	33, // 11: raftogram.v1.OwnFilesResponse.check:type_name -> raftogram.v1.VerifyFilesResponse
+	34, // 12: raftogram.v1.VerifyFilesResponse.damaged_files:type_name -> raftogram.v1.DamagedFile
+	39, // 13: raftogram.v1.BackupChunk.header:type_name -> raftogram.v1.BackupHeader
+	40, // 14: raftogram.v1.BackupHeader.bucket_files:type_name -> raftogram.v1.BucketFiles
+	43, // 15: raftogram.v1.VerifyResponse.members:type_name -> raftogram.v1.VerifiedMember
+	3,  // 16: raftogram.v1.Cluster.Status:input_type -> raftogram.v1.StatusRequest
+	24, // 17: raftogram.v1.Cluster.TransferLeadership:input_type -> raftogram.v1.TransferLeadershipRequest
+	26, // 18: raftogram.v1.Cluster.Compact:input_type -> raftogram.v1.CompactRequest
+	35, // 19: raftogram.v1.Cluster.ListKeys:input_type -> raftogram.v1.ListKeysRequest
+	37, // 20: raftogram.v1.Cluster.Backup:input_type -> raftogram.v1.BackupRequest
+	9,  // 21: raftogram.v1.Cluster.TakeBackup:input_type -> raftogram.v1.TakeBackupRequest
+	41, // 22: raftogram.v1.Cluster.Verify:input_type -> raftogram.v1.VerifyRequest
+	28, // 23: raftogram.v1.Cluster.MoveFiles:input_type -> raftogram.v1.MoveFilesRequest
+	30, // 24: raftogram.v1.Cluster.OwnFiles:input_type -> raftogram.v1.OwnFilesRequest
+	32, // 25: raftogram.v1.Cluster.VerifyFiles:input_type -> raftogram.v1.VerifyFilesRequest
+	13, // 26: raftogram.v1.Cluster.FinalizeUpgrade:input_type -> raftogram.v1.FinalizeUpgradeRequest
+	17, // 27: raftogram.v1.Cluster.AddMember:input_type -> raftogram.v1.AddMemberRequest
+	18, // 28: raftogram.v1.Cluster.RemoveMember:input_type -> raftogram.v1.RemoveMemberRequest
+	19, // 29: raftogram.v1.Cluster.ReplaceMember:input_type -> raftogram.v1.ReplaceMemberRequest
+	20, // 30: raftogram.v1.Cluster.UpdateMember:input_type -> raftogram.v1.UpdateMemberRequest
+	17, // 31: raftogram.v1.Cluster.AddReplica:input_type -> raftogram.v1.AddMemberRequest
+	21, // 32: raftogram.v1.Cluster.PromoteMember:input_type -> raftogram.v1.PromoteMemberRequest
+	22, // 33: raftogram.v1.Cluster.DemoteMember:input_type -> raftogram.v1.DemoteMemberRequest
+	0,  // 34: raftogram.v1.Cluster.Discover:input_type -> raftogram.v1.DiscoverRequest
+	4,  // 35: raftogram.v1.Cluster.Status:output_type -> raftogram.v1.StatusResponse
+	25, // 36: raftogram.v1.Cluster.TransferLeadership:output_type -> raftogram.v1.TransferLeadershipResponse
+	27, // 37: raftogram.v1.Cluster.Compact:output_type -> raftogram.v1.CompactResponse
+	36, // 38: raftogram.v1.Cluster.ListKeys:output_type -> raftogram.v1.ListKeysResponse
+	38, // 39: raftogram.v1.Cluster.Backup:output_type -> raftogram.v1.BackupChunk
+	10, // 40: raftogram.v1.Cluster.TakeBackup:output_type -> raftogram.v1.TakeBackupResponse
+	42, // 41: raftogram.v1.Cluster.Verify:output_type -> raftogram.v1.VerifyResponse
+	29, // 42: raftogram.v1.Cluster.MoveFiles:output_type -> raftogram.v1.MoveFilesResponse
+	31, // 43: raftogram.v1.Cluster.OwnFiles:output_type -> raftogram.v1.OwnFilesResponse
+	33, // 44: raftogram.v1.Cluster.VerifyFiles:output_type -> raftogram.v1.VerifyFilesResponse
+	14, // 45: raftogram.v1.Cluster.FinalizeUpgrade:output_type -> raftogram.v1.FinalizeUpgradeResponse
+	23, // 46: raftogram.v1.Cluster.AddMember:output_type -> raftogram.v1.MembersResponse
+	23, // 47: raftogram.v1.Cluster.RemoveMember:output_type -> raftogram.v1.MembersResponse
+	23, // 48: raftogram.v1.Cluster.ReplaceMember:output_type -> raftogram.v1.MembersResponse
+	23, // 49: raftogram.v1.Cluster.UpdateMember:output_type -> raftogram.v1.MembersResponse
+	23, // 50: raftogram.v1.Cluster.AddReplica:output_type -> raftogram.v1.MembersResponse
+	23, // 51: raftogram.v1.Cluster.PromoteMember:output_type -> raftogram.v1.MembersResponse
+	23, // 52: raftogram.v1.Cluster.DemoteMember:output_type -> raftogram.v1.MembersResponse
+	1,  // 53: raftogram.v1.Cluster.Discover:output_type -> raftogram.v1.DiscoverResponse
+	35, // [35:54] is the sub-list for method output_type
+	16, // [16:35] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_cluster_proto_init() }
@@ -3137,10 +3259,10 @@ func file_raftogram_v1_cluster_proto_init() {
 	file_raftogram_v1_cluster_proto_msgTypes[4].OneofWrappers = []any{
 		(*StatusResponse_MissingObjectCount)(nil),
 	}
-	file_raftogram_v1_cluster_proto_msgTypes[26].OneofWrappers = []any{
+	file_raftogram_v1_cluster_proto_msgTypes[27].OneofWrappers = []any{
 		(*CompactResponse_DeletedObjectCount)(nil),
 	}
-	file_raftogram_v1_cluster_proto_msgTypes[39].OneofWrappers = []any{
+	file_raftogram_v1_cluster_proto_msgTypes[40].OneofWrappers = []any{
 		(*BucketFiles_MissingObjectCount)(nil),
 	}
 	type x struct{}
@@ -3149,7 +3271,7 @@ func file_raftogram_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_cluster_proto_rawDesc), len(file_raftogram_v1_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   43,
+			NumMessages:   44,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -290,6 +290,12 @@ class BackupsStatus(_message.Message):
     ERROR_FIELD_NUMBER: _builtins.int
     IS_ON_DATA_DISK_FIELD_NUMBER: _builtins.int
     IS_UNOWNED_FIELD_NUMBER: _builtins.int
+    SERIES_FIELD_NUMBER: _builtins.int
+    IS_ENCRYPTED_FIELD_NUMBER: _builtins.int
+    VERIFY_EVERY_MS_FIELD_NUMBER: _builtins.int
+    LAST_VERIFIED_UNIX_MS_FIELD_NUMBER: _builtins.int
+    DAMAGED_COUNT_FIELD_NUMBER: _builtins.int
+    HISTORIES_FIELD_NUMBER: _builtins.int
     destination: _builtins.str
     """a folder, or "s3://BUCKET/PREFIX" """
     last_success_unix_ms: _builtins.int
@@ -303,6 +309,19 @@ class BackupsStatus(_message.Message):
     """the folder is on the file system of the data_dir, and is lost with it"""
     is_unowned: _builtins.bool
     """nothing is pruned, because this node may be a copy of another"""
+    series: _builtins.str
+    """its folder in the destination: the cluster's id, unless it is encrypted"""
+    is_encrypted: _builtins.bool
+    verify_every_ms: _builtins.int
+    """0: never"""
+    last_verified_unix_ms: _builtins.int
+    """the end of the last complete verification; 0: none"""
+    damaged_count: _builtins.int
+    """kept backups that cannot be restored whole"""
+    @_builtins.property
+    def histories(self) -> _containers.RepeatedCompositeFieldContainer[Global___BackupHistory]:
+        """up to 8; empty unless several have written the series"""
+
     def __init__(
         self,
         *,
@@ -314,14 +333,48 @@ class BackupsStatus(_message.Message):
         error: _builtins.str = ...,
         is_on_data_disk: _builtins.bool = ...,
         is_unowned: _builtins.bool = ...,
+        series: _builtins.str = ...,
+        is_encrypted: _builtins.bool = ...,
+        verify_every_ms: _builtins.int = ...,
+        last_verified_unix_ms: _builtins.int = ...,
+        damaged_count: _builtins.int = ...,
+        histories: _abc.Iterable[Global___BackupHistory] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["destination", b"destination", "error", b"error", "every_ms", b"every_ms", "is_on_data_disk", b"is_on_data_disk", "is_running", b"is_running", "is_unowned", b"is_unowned", "last_backup_id", b"last_backup_id", "last_success_unix_ms", b"last_success_unix_ms"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["damaged_count", b"damaged_count", "destination", b"destination", "error", b"error", "every_ms", b"every_ms", "histories", b"histories", "is_encrypted", b"is_encrypted", "is_on_data_disk", b"is_on_data_disk", "is_running", b"is_running", "is_unowned", b"is_unowned", "last_backup_id", b"last_backup_id", "last_success_unix_ms", b"last_success_unix_ms", "last_verified_unix_ms", b"last_verified_unix_ms", "series", b"series", "verify_every_ms", b"verify_every_ms"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___BackupsStatus: _TypeAlias = BackupsStatus  # noqa: Y015
+
+@_typing.final
+class BackupHistory(_message.Message):
+    """The newest backup of a cluster, or of a copy of it that has gone its own way."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    BACKUP_ID_FIELD_NUMBER: _builtins.int
+    UNIX_MS_FIELD_NUMBER: _builtins.int
+    HOST_FIELD_NUMBER: _builtins.int
+    backup_id: _builtins.str
+    unix_ms: _builtins.int
+    host: _builtins.str
+    """empty: unknown"""
+    def __init__(
+        self,
+        *,
+        backup_id: _builtins.str = ...,
+        unix_ms: _builtins.int = ...,
+        host: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["backup_id", b"backup_id", "host", b"host", "unix_ms", b"unix_ms"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___BackupHistory: _TypeAlias = BackupHistory  # noqa: Y015
 
 @_typing.final
 class TakeBackupRequest(_message.Message):
