@@ -16,7 +16,16 @@ static const struct config_key keep_keys[] = {
 static const struct config_section keep_section = SECTION_OF(keep_keys);
 
 static const struct config_key keys[] = {
-    PATH_AT("dir", struct config_backups, dir, false, CONFIG_RESTART, CONFIG_OWN),
+    {
+        .name = "dir",
+        .kind = CONFIG_STRING,
+        .is_path = true,
+        .url_key = "backups.s3",
+        .offset = offsetof(struct config_backups, dir),
+        .text_size = SIZE_OF(struct config_backups, dir),
+        .reload = CONFIG_RESTART,
+        .scope = CONFIG_OWN,
+    },
     {
         .name = "s3",
         .kind = CONFIG_SECTION,
@@ -27,7 +36,7 @@ static const struct config_key keys[] = {
            CONFIG_RESTART, CONFIG_ALL),
     NUMBER("verify_every", struct config_backups, verify_every_ns, CONFIG_DURATION, 0, 365 * DAY_NS,
            CONFIG_RESTART, CONFIG_ALL),
-    PATH_AT("key_file", struct config_backups, key_file, false, CONFIG_RESTART, CONFIG_ALL),
+    PATH_AT("key_file", struct config_backups, key_file, false, CONFIG_RESTART, CONFIG_CONTENTS),
     {.name = "keep", .kind = CONFIG_SECTION, .section = &keep_section},
 };
 const struct config_section config_backups_section = SECTION_OF(keys);
@@ -93,6 +102,16 @@ int config_check_backups(struct config_reader *reader, struct config *config)
         return config_reader_fail(reader, config_reader_line(reader, backups->dir), "backups.dir",
                                   "backups.s3 is set too, and backups have one destination; "
                                   "remove one of them");
+    }
+    if (backups->verify_every_ns > 0 && backups->verify_every_ns < NS_PER_S) {
+        return config_reader_fail(reader, config_reader_line(reader, &backups->verify_every_ns),
+                                  "backups.verify_every", "must be at least 1s, or 0 for never");
+    }
+    /* Every later message about the file would put the key into the log. */
+    if (strstr(backups->key_file, "AGE-SECRET-KEY-1") != NULL) {
+        return config_reader_fail(reader, config_reader_line(reader, backups->key_file),
+                                  "backups.key_file",
+                                  "is the key itself; save it in a file, and name that file here");
     }
     return config_check_s3(reader, "backups.s3", &backups->s3);
 }

@@ -217,9 +217,22 @@ static int check_scalar(struct config_reader *reader, const yaml_node_t *node, i
     return 0;
 }
 
+/* As in s3://bucket, nas:/export, or restic's s3:host/bucket. */
+static bool is_remote(const char *text)
+{
+    return strncmp(text + strcspn(text, ":/"), ":/", 2) == 0 || strncmp(text, "s3:", 3) == 0;
+}
+
 static int read_path(struct config_reader *reader, const struct config_key *key, const char *text,
                      int line, const char *path, char *field)
 {
+    /* An earlier release may have made a data_dir of such a name. A URL may hold a password. */
+    if (is_remote(text) && (key->url_key != NULL || access(text, F_OK) != 0)) {
+        return config_reader_fail(reader, line, path,
+                                  "is a URL or a remote location, not a path on this host; use %s, "
+                                  "or put ./ before a path that has this name",
+                                  key->url_key != NULL ? key->url_key : "a local path");
+    }
     bool has_variable = text[0] == '$' || strstr(text, "${") != NULL;
     const char *problem = has_variable && access(text, F_OK) != 0
                               ? "has a $variable, which is not expanded; write the full path"

@@ -52,9 +52,10 @@ struct config_key {
     enum config_reload reload;
     enum config_scope scope;
     bool is_required;
-    bool is_ordered;  /* lists: the order of the items matters */
-    bool is_path;     /* strings: a leading ~ is expanded */
-    bool is_listener; /* addresses: the node listens there */
+    bool is_ordered;     /* lists: the order of the items matters */
+    bool is_path;        /* strings: a leading ~ is expanded */
+    bool is_listener;    /* addresses: the node listens there */
+    const char *url_key; /* paths: NULL, or the key to use for a URL, which this one never takes */
     const char
         *alternative; /* NULL, or the key of the section in whose place this one is required */
     size_t offset;    /* of the field in the structure that the mapping fills */

@@ -4,6 +4,7 @@
 
 #include "auth/audit.h"
 #include "auth/auth.h"
+#include "backups/age.h"
 #include "base/address.h"
 #include "base/checksum.h"
 #include "base/errors.h"
@@ -193,6 +194,18 @@ static int check_secrets(const struct config_s3 *bucket, char *error, size_t err
     return rc;
 }
 
+static int check_backup_key(const char *path, char *error, size_t error_size)
+{
+    struct age_identity identity;
+    char cause[CONFIG_ERROR_BYTES_MAX];
+    const int rc = age_read_identity(path, &identity, cause, sizeof(cause));
+    explicit_bzero(&identity, sizeof(identity));
+    if (rc != 0) {
+        snprintf(error, error_size, "backups.key_file: %s", cause);
+    }
+    return rc;
+}
+
 /* The files that only a start reads, apart from certificates. */
 static int check_start_files(const struct config *config, char *error, size_t error_size)
 {
@@ -205,6 +218,9 @@ static int check_start_files(const struct config *config, char *error, size_t er
     }
     if (rc == 0) {
         rc = check_secrets(&config->files.s3, error, error_size);
+    }
+    if (rc == 0 && config->backups.key_file[0] != '\0') {
+        rc = check_backup_key(config->backups.key_file, error, error_size);
     }
     return rc == 0 ? check_secrets(&config->backups.s3, error, error_size) : rc;
 }

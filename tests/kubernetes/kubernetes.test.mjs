@@ -107,7 +107,11 @@ if (process.env.RAFTOGRAM_PODS_INSIDE === undefined) {
     assert.deepEqual(secrets.map(({ name, secret }) => [name, secret.secretName]), [['backups', 'aws'], ['backups-ca', 'authority'], ['mail', 'smtp']]);
     assert.match(run('helm', ['template', 'x', CHART, ...set(store)]).stderr, /set backups\.credentialsSecret/);
 
-    const local = compared(render(...set({ ...REPLICAS, 'backups.storage.size': '5Gi' })));
+    const local = compared(render(...set({ ...REPLICAS, 'backups.storage.size': '5Gi', 'backups.keySecret': 'age' })));
+    for (const name of ['raftogram', 'raftogram-replica']) {
+      assert.equal(local[`ConfigMap ${name}`].data['config.yaml'].backups.key_file, '/run/secrets/backups-key/backup.key');
+      assert.equal(local[`StatefulSet ${name}`].spec.template.spec.volumes.find((volume) => volume.name === 'backups-key').secret.secretName, 'age');
+    }
     const placeOf = (name) => [local[`ConfigMap ${name}`].data['config.yaml'].backups?.dir, local[`StatefulSet ${name}`].spec.volumeClaimTemplates.length,
       local[`StatefulSet ${name}`].spec.template.spec.containers[0].volumeMounts.find((mount) => mount.name === 'backup-data')?.mountPath];
     assert.deepEqual(placeOf('raftogram'), ['/var/lib/raftogram-backups', 2, '/var/lib/raftogram-backups']);

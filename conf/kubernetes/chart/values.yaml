@@ -55,9 +55,11 @@ s3:
   credentialsSecret: ""
   caSecret: ""
 
-# Hourly backups (docs/operate/backup.md), to a bucket or to a second volume of each voter. `every` and `keep` are in
-# config.backups.
+# Hourly backups (docs/operate/backup.md), to a bucket or to a second volume of each voter. `every`, `verify_every`
+# and `keep` are in config.backups.
 backups:
+  # Encrypts them with this secret's `backup.key`, from age-keygen. They are lost without it, so keep a copy elsewhere.
+  keySecret: ""
   # As for s3. Set endpoint, bucket and region in config.backups.s3.
   credentialsSecret: ""
   caSecret: ""

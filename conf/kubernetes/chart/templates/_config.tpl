@@ -31,9 +31,12 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- $join = append $join .raft_addr }}
 {{- end }}
 {{- $_ := set (unset $config.cluster "peers") "join" $join }}
-{{- /* Only the voters have the volume for backups. */}}
+{{- /* Only the voters have the volume for backups. The other keys must agree on all nodes. */}}
 {{- if dig "backups" "dir" "" $config }}
+{{- $_ := unset $config.backups "dir" }}
+{{- if not $config.backups }}
 {{- $_ := unset $config "backups" }}
+{{- end }}
 {{- end }}
 {{- $name := printf "%s-replica" .Release.Name }}
 {{- $service := printf "%s.%s" $name .Release.Namespace }}
@@ -118,6 +121,9 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- else if dig "storage" "size" "" $backups }}
 {{- $_ := set $config "backups" (dict "dir" "/var/lib/raftogram-backups") }}
 {{- end }}
+{{- if $backups.keySecret }}
+{{- $_ := set $config "backups" (set ($config.backups | default dict) "key_file" "/run/secrets/backups-key/backup.key") }}
+{{- end }}
 {{- $mail := dict }}
 {{- with dig "credentialsSecret" "" (.Values.mail | default dict) }}
 {{- $_ := set $mail "credentials_file" "/run/secrets/mail/credentials" }}
@@ -139,6 +145,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- /* Where each secret is mounted, by its volume's name. */ -}}
 {{- define "raftogram.secrets" -}}
 {{- $secrets := dict "tls" .Values.tls.secret "peer-tls" .Values.peerTls.secret "keys" .Values.auth.keysSecret "users" .Values.auth.usersSecret "setup-code" (dig "accounts" "setupCodeSecret" "" .Values.auth) }}
+{{- $_ := set $secrets "backups-key" (dig "keySecret" "" (.Values.backups | default dict)) }}
 {{- range $name := list "s3" "backups" "mail" }}
 {{- with get $.Values $name }}
 {{- $_ := set $secrets $name .credentialsSecret }}
