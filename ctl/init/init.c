@@ -220,6 +220,10 @@ static int write_node(struct init *init, const struct init_node *node)
         buf_append(&text, init->backups.credentials.data, init->backups.credentials.size);
         code = init_stage_write(&init->stage, node->name, INIT_BACKUP_CREDENTIALS_FILE, &text);
     }
+    if (code == 0 && init->backups.key.size > 0) {
+        buf_append(&text, init->backups.key.data, init->backups.key.size);
+        code = init_stage_write(&init->stage, node->name, INIT_BACKUP_KEY_FILE, &text);
+    }
     if (code == 0 && init->cluster.acme.is_on && init->inherit.source == NULL) {
         code = write_acme_files(init, node->name, INIT_ACME_KEY_FILE, INIT_ACME_CA_FILE,
                                 INIT_ACME_EAB_KEY_FILE);
@@ -532,6 +536,7 @@ static int report(struct init *init, const struct arguments *arguments)
         .tasks = buf_text(&init->inherit.tasks),
         .has_backup_bucket = init_backups_use_s3(&init->backups),
         .has_backup_credentials = init->backups.credentials.size > 0,
+        .has_backup_key = init->backups.key.size > 0,
     };
     if (arguments->is_json) {
         return init_steps_print_json(&result);
@@ -588,6 +593,7 @@ const struct verb verb_init = {
         "                            https://HOST/BUCKET[/FOLDER], or s3://BUCKET[/FOLDER] at AWS\n"
         "  -backup-credentials FILE  its credentials, in AWS's format; each node gets a copy\n"
         "  -backup-region REGION     its region (default us-east-1)\n"
+        "  -backup-key               encrypt them with a new key; keep a copy of it elsewhere\n"
         "\n"
         "  -acme EMAIL          nodes order certificates that browsers trust, from Let's Encrypt,\n"
         "                       whose terms this accepts; HTTP is on port 443, challenges on 80\n"
@@ -608,7 +614,8 @@ const struct verb verb_init = {
     .options = OPTION(RENEW) | OPTION(ADD_NODE) | OPTION(IN_PLACE) | OPTION(SAN) | OPTION(ACME) |
                OPTION(DOMAIN) | OPTION(ACME_DIRECTORY) | OPTION(ACME_CA) | OPTION(ACME_PORT) |
                OPTION(ACME_EAB_KEY_ID) | OPTION(ACME_EAB_KEY_FILE) | OPTION(REPLICA) |
-               OPTION(BACKUP_S3) | OPTION(BACKUP_CREDENTIALS) | OPTION(BACKUP_REGION),
+               OPTION(BACKUP_S3) | OPTION(BACKUP_CREDENTIALS) | OPTION(BACKUP_REGION) |
+               OPTION(BACKUP_KEY),
     .exclusive = {OPTION(RENEW) | OPTION(ADD_NODE), OPTION(RENEW) | OPTION(IN_PLACE),
                   OPTION(RENEW) | OPTION(SAN)},
     .is_local = true,

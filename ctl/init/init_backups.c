@@ -2,6 +2,7 @@
 #include "init/init_backups.h"
 
 #include "auth/secret_file.h"
+#include "backups/age.h"
 #include "cli/complain.h"
 #include "fetch/fetch.h"
 #include "init/init_config.h"
@@ -107,6 +108,20 @@ static int take_flags(struct init_backups *backups, const struct arguments *argu
     return code != 0 ? code : read_credentials(path, &backups->credentials);
 }
 
+static int make_key(struct init_backups *backups, const struct init_cluster *cluster)
+{
+    if (cluster->old_count > 0) {
+        complain("-backup-key is for a new cluster, and added nodes get its key by themselves; to "
+                 "begin encrypting, set backups.key_file on every node to a key from age-keygen");
+        return EXIT_USAGE;
+    }
+    if (age_generate_identity(&backups->key) != 0) {
+        complain("out of memory");
+        return EXIT_REFUSED;
+    }
+    return 0;
+}
+
 int init_backups_take(struct init_backups *backups, const struct arguments *arguments,
                       const struct init_cluster *cluster)
 {
@@ -120,13 +135,16 @@ int init_backups_take(struct init_backups *backups, const struct arguments *argu
                  "configuration of each node");
         return EXIT_USAGE;
     }
-    return arguments->backup_s3 != NULL ? take_flags(backups, arguments) : 0;
+    const int code =
+        (arguments->options & OPTION(BACKUP_KEY)) != 0 ? make_key(backups, cluster) : 0;
+    return code == 0 && arguments->backup_s3 != NULL ? take_flags(backups, arguments) : code;
 }
 
 void init_backups_finish(struct init_backups *backups)
 {
     buf_finish(&backups->bucket);
     buf_finish(&backups->credentials);
+    buf_finish(&backups->key);
 }
 
 bool init_backups_use_s3(const struct init_backups *backups)
@@ -145,5 +163,9 @@ void init_backups_append(const struct init_backups *backups, const struct init_n
     } else {
         buf_printf(out, "backups:\n  dir: %s # lost with the data, unless it is on another disk\n",
                    node->is_in_place ? "./" INIT_BACKUPS_FOLDER : INIT_BACKUPS_DIRECTORY);
+    }
+    if (backups->key.size > 0) {
+        buf_printf(out, "  key_file: %s/" INIT_BACKUP_KEY_FILE " # keep a copy elsewhere\n",
+                   node->is_in_place ? "." : INIT_SERVICE_DIRECTORY);
     }
 }

@@ -10,11 +10,13 @@
 #define INIT_BACKUPS_DIRECTORY "/var/lib/raftogram-backups" /* as in raftogram.service */
 #define INIT_BACKUPS_FOLDER "backups"                       /* of a node that runs in place */
 #define INIT_BACKUP_CREDENTIALS_FILE "backup-credentials"
+#define INIT_BACKUP_KEY_FILE "backup.key"
 
 /* Zeroed memory stands for a folder on each node. */
 struct init_backups {
     struct buf bucket;      /* the lines of backups.s3, without credentials_file */
     struct buf credentials; /* as in their file; empty: the operator brings them */
+    struct buf key;         /* as in its file; empty: no encryption */
 };
 
 /* Takes the flags, which are for a new cluster. */

@@ -230,6 +230,10 @@ static void print_trust(const struct init_result *result)
          "and phone.\n");
 }
 
+#define BACKUP_KEY_WARNING                                 \
+    "The backups are encrypted with " INIT_BACKUP_KEY_FILE \
+    " in each node's folder. They are lost without a copy of that key elsewhere."
+
 static void print_backup_needs(const struct init_result *result)
 {
     if (result->has_backup_bucket && !result->has_backup_credentials) {
@@ -242,13 +246,17 @@ static void print_backup_needs(const struct init_result *result)
 static void print_backups(const struct init_result *result)
 {
     if (result->has_backup_bucket) {
-        puts("\nBackups go to the bucket every hour. Whoever can read it can read all messages.");
+        printf("\nBackups go to the bucket every hour.%s\n",
+               result->has_backup_key ? "" : " Whoever can read it can read all messages.");
     } else {
         printf("\nEach node takes a backup every hour, into %s. A backup on the same disk does not "
                "survive\nthe loss of that disk: mount another one there, or use a bucket "
                "(-backup-s3, or backups.s3).\n",
                result->cluster->nodes[0].is_in_place ? INIT_BACKUPS_FOLDER "/ in its folder"
                                                      : INIT_BACKUPS_DIRECTORY);
+    }
+    if (result->has_backup_key) {
+        puts(BACKUP_KEY_WARNING);
     }
     fputs("No backup has the keys or the configuration, so keep a copy of ", stdout);
     print_path(result, "");
@@ -367,6 +375,9 @@ int init_steps_print_json(const struct init_result *result)
     const struct init_cluster *cluster = result->cluster;
     for (const char *line = result->tasks; *line != '\0'; line += strcspn(line, "\n") + 1) {
         complain("%.*s", (int)strcspn(line, "\n"), line);
+    }
+    if (result->has_backup_key) {
+        complain(BACKUP_KEY_WARNING);
     }
     json_t *nodes = json_array();
     bool is_whole = true;

@@ -14,6 +14,7 @@ struct init_result {
     const char *tasks;                  /* lines that say what they still need */
     bool has_backup_bucket;             /* they have backups.s3, */
     bool has_backup_credentials;        /* and its credentials are in their folders */
+    bool has_backup_key;
 };
 
 void init_steps_print(const struct init_result *result);
