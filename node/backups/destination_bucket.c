@@ -14,6 +14,8 @@
 #include <unistd.h>
 
 #define LOOK_MS 100
+#define PAGES_MAX 1000000
+#define STALLED_PAGES_MAX 100 /* in a row, with only repeated keys or those of other programs */
 
 struct bucket {
     struct destination base;
@@ -194,9 +196,21 @@ int destination_read_object(struct s3 *s3, struct errand *errand, const char *ke
 struct listing {
     const char *folder;
     char after[KEY_BYTES];
+    struct buf token; /* empty: the next page begins behind `after` */
+    bool is_skipping; /* the last key is in a folder at the top, whose other keys are not needed */
+    int pages;
+    int stalled_pages;
     listed_fn each;
     void *context;
 };
+
+static void pass_key(struct listing *listing, const char *key)
+{
+    /* A key that was cut ends with 'z', and a start behind that could skip others. */
+    if (strcmp(key, listing->after) > 0 && key[strlen(key) - 1] != 'z') {
+        memcpy(listing->after, key, sizeof(listing->after));
+    }
+}
 
 static int take_object(struct listing *listing, struct s3_object *object)
 {
@@ -205,23 +219,39 @@ static int take_object(struct listing *listing, struct s3_object *object)
         return 0;
     }
     if (shared > 0) {
-        memcpy(listing->after, object->key, sizeof(listing->after));
+        pass_key(listing, object->key);
         return listing->each(listing->context, object->key + shared, object->size_bytes);
     }
     if (strcmp(object->key, listing->after) <= 0) {
         return 0;
     }
     char *slash = strchr(object->key, '/');
-    if (slash == NULL || slash - object->key != CLUSTER_ID_HEX_BYTES) {
-        if (object->key[strlen(object->key) - 1] != 'z') { /* a cut key could skip a folder */
-            memcpy(listing->after, object->key, sizeof(listing->after));
-        }
+    listing->is_skipping = slash != NULL && slash - object->key == CLUSTER_ID_HEX_BYTES;
+    if (!listing->is_skipping) {
+        pass_key(listing, object->key);
         return 0;
     }
     *slash = '\0';
     (void)snprintf(listing->after, sizeof(listing->after), "%.*s/z", CLUSTER_ID_HEX_BYTES,
                    object->key);
     return listing->each(listing->context, object->key, 0);
+}
+
+static int turn_page(struct bucket *bucket, struct listing *listing, struct bytes token,
+                     bool has_advanced)
+{
+    listing->stalled_pages = has_advanced ? 0 : listing->stalled_pages + 1;
+    if (listing->stalled_pages > (token.size > 0 ? STALLED_PAGES_MAX : 0) ||
+        ++listing->pages == PAGES_MAX) {
+        return errand_fail(bucket->base.errand, ERR_IO,
+                           "%s%s: the listing does not advance; give the backups their own prefix",
+                           bucket->base.shown, listing->folder);
+    }
+    buf_reset(&listing->token);
+    if (!listing->is_skipping || !has_advanced) {
+        buf_append(&listing->token, token.data, token.size);
+    }
+    return buf_failed(&listing->token) ? ERR_NOMEM : 0;
 }
 
 static int list_page(struct bucket *bucket, struct listing *listing, bool *has_more)
@@ -232,7 +262,8 @@ static int list_page(struct bucket *bucket, struct listing *listing, bool *has_m
     int rc = calls_init(&calls, bucket->base.errand);
     struct call *call = calls_add(&calls);
     if (rc == 0) {
-        rc = s3_list_page(bucket->s3, before, strlen(listing->folder), &calls.events, &call->s3);
+        rc = s3_list_page(bucket->s3, before, strlen(listing->folder), buf_bytes(&listing->token),
+                          &calls.events, &call->s3);
     }
     rc = rc == 0 ? calls_wait(&calls) : rc;
     rc = rc == 0 && s3_poll(call->s3) != 0 ? fail(calls.errand, call->s3) : rc;
@@ -240,10 +271,9 @@ static int list_page(struct bucket *bucket, struct listing *listing, bool *has_m
         rc = take_object(listing, &object);
     }
     *has_more = rc == 0 && s3_page_is_truncated(call->s3);
-    if (*has_more && strcmp(listing->after, before) <= 0) {
-        rc = errand_fail(calls.errand, ERR_IO,
-                         "%s%s: the listing does not advance; give the backups their own prefix",
-                         bucket->base.shown, listing->folder);
+    if (*has_more) {
+        rc =
+            turn_page(bucket, listing, s3_page_token(call->s3), strcmp(listing->after, before) > 0);
     }
     calls_finish(&calls);
     return rc == 0 ? errand_look(bucket->base.errand) : rc;
@@ -258,6 +288,7 @@ static int list(struct destination *destination, const char *folder, listed_fn e
     for (bool has_more = true; rc == 0 && has_more;) {
         rc = list_page((struct bucket *)destination, &listing, &has_more);
     }
+    buf_finish(&listing.token);
     return rc;
 }
 

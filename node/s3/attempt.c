@@ -102,7 +102,7 @@ static size_t on_receive(char *data, size_t size, size_t count, void *context)
         memcpy(slot->body + slot->body_size, data, kept);
         slot->body_size += kept;
         slot->body[slot->body_size] = '\0';
-        if (!slot->call->is_page) {
+        if (slot->call->method != S3_LIST) {
             return kept;
         }
         buf_append(&slot->call->page, data, count);
@@ -295,13 +295,8 @@ void s3_attempt_judge(struct s3_slot *slot, CURLcode code)
     if (slot->outcome.rc == 0 && is_get) {
         set_outcome(slot, ERR_CORRUPT, "the object is shorter than the file", "");
         slot->outcome.is_temporary = true; /* a response without a length may have been cut */
-    } else if (slot->outcome.rc == 0 && call->is_page) {
-        if (strstr(buf_text(&slot->call->page), "</ListBucketResult>") == NULL) {
-            set_outcome(slot, ERR_IO, "the listing ends early", "");
-            slot->outcome.is_temporary = true;
-        }
     } else if (slot->outcome.rc == 0 && call->method == S3_LIST) {
-        s3_listing_read(slot->call, slot->body);
+        s3_listing_judge(slot);
     }
 }
 

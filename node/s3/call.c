@@ -23,6 +23,7 @@ void s3_dequeue(struct s3_call *call)
 void s3_call_free(struct s3_call *call)
 {
     buf_finish(&call->page);
+    buf_finish(&call->token);
     free(call);
 }
 
@@ -39,6 +40,7 @@ static int start(const struct s3_call *model, const char *key, struct s3_call **
     struct s3 *s3 = model->s3;
     *call = *model;
     memcpy(call->key, key, key_size + 1);
+    buf_init(&call->page, S3_PAGE_BYTES_MAX);
     call->rc = S3_RUNNING;
     call->is_awaited = true;
     *out = call;
@@ -81,18 +83,17 @@ int s3_list(struct s3 *s3, const char *after, size_t shared_bytes, const struct 
     return start(&model, after, out);
 }
 
-int s3_list_page(struct s3 *s3, const char *after, size_t shared_bytes,
+int s3_list_page(struct s3 *s3, const char *after, size_t shared_bytes, struct bytes token,
                  const struct s3_events *events, struct s3_call **out)
 {
     struct s3_call model = {
         .s3 = s3, .method = S3_LIST, .size = shared_bytes, .is_page = true, .events = *events};
-    buf_init(&model.page, S3_PAGE_BYTES_MAX);
-    return start(&model, after, out);
-}
-
-struct s3_object s3_listed(const struct s3_call *call)
-{
-    return call->listed;
+    buf_append(&model.token, token.data, token.size);
+    const int rc = buf_failed(&model.token) ? ERR_NOMEM : start(&model, after, out);
+    if (rc != 0) {
+        buf_finish(&model.token);
+    }
+    return rc;
 }
 
 /* Under the lock. */

@@ -101,7 +101,7 @@ static void conclude(struct s3 *s3, struct s3_slot *slot)
 {
     const struct s3_outcome *outcome = &slot->outcome;
     s3_attempt_end(s3, slot);
-    if (s3_retry_plan(s3, slot, now_ns()) || s3_probe_advance(slot)) {
+    if (s3_retry_plan(s3, slot, now_ns()) || s3_probe_advance(slot) || s3_listing_advance(slot)) {
         return;
     }
     if (outcome->rc == 0 && slot->call->method == S3_GET) {

@@ -1,18 +1,22 @@
 /* The request and the response of ListObjectsV2, for one object or a page. */
+#include "base/errors.h"
 #include "s3/s3_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-/* Of the characters of keys and prefixes, a query must encode only the slash. */
+#define TOKEN_BYTES_MAX 8192
+#define REPEATED_TOKEN_PAGES 100 /* what a page counts as if it returns the token that it got */
+
+/* As SigV4 has it. */
 static void append_encoded(struct buf *out, const char *text, size_t size)
 {
     for (size_t i = 0; i < size; i++) {
-        if (text[i] == '/') {
-            buf_append_text(out, "%2F");
-        } else {
+        if (text[i] != '/' && strchr(S3_KEY_CHARACTERS ".~", text[i]) != NULL) {
             buf_append(out, &text[i], 1);
+        } else {
+            buf_printf(out, "%%%02X", (uint8_t)text[i]);
         }
     }
 }
@@ -20,18 +24,118 @@ static void append_encoded(struct buf *out, const char *text, size_t size)
 void s3_listing_write_query(const struct s3_call *call, struct buf *out)
 {
     const struct s3_options *options = &call->s3->options;
-    buf_printf(out, "?list-type=2&max-keys=%d&prefix=", call->is_page ? S3_PAGE_OBJECTS : 1);
+    buf_append_byte(out, '?');
+    if (call->token.size > 0) {
+        buf_append_text(out, "continuation-token=");
+        append_encoded(out, (const char *)call->token.data, call->token.size);
+        buf_append_byte(out, '&');
+    }
+    buf_printf(out, "list-type=2&max-keys=%d&prefix=", call->is_page ? S3_PAGE_OBJECTS : 1);
     append_encoded(out, options->prefix, strlen(options->prefix));
     append_encoded(out, call->key, call->size);
-    buf_append_text(out, "&start-after=");
-    append_encoded(out, options->prefix, strlen(options->prefix));
-    append_encoded(out, call->key, strlen(call->key));
+    if (call->token.size == 0) {
+        buf_append_text(out, "&start-after=");
+        append_encoded(out, options->prefix, strlen(options->prefix));
+        append_encoded(out, call->key, strlen(call->key));
+    }
 }
 
 static const char *find_element(const char *xml, const char *tag)
 {
     const char *found = strstr(xml, tag);
     return found != NULL ? found + strlen(tag) : "";
+}
+
+/* Reads one byte of XML text, or a reference to an ASCII character. Returns what follows it. */
+static const char *read_character(const char *text, uint8_t *out)
+{
+    static const char *const entities[] = {"&amp;", "&lt;", "&gt;", "&quot;", "&apos;"};
+    for (size_t i = 0; i < sizeof(entities) / sizeof(entities[0]); i++) {
+        if (strncmp(text, entities[i], strlen(entities[i])) == 0) {
+            *out = (uint8_t) "&<>\"'"[i];
+            return text + strlen(entities[i]);
+        }
+    }
+    if (strncmp(text, "&#", 2) == 0) {
+        char *end;
+        const bool is_hex = text[2] == 'x';
+        const unsigned long code = strtoul(text + 2 + is_hex, &end, is_hex ? 16 : 10);
+        if (*end == ';' && code > 0 && code < 128) {
+            *out = (uint8_t)code;
+            return end + 1;
+        }
+    }
+    *out = (uint8_t)*text;
+    return text + 1;
+}
+
+/* A token that is too long counts as none. */
+static void read_token(const char *xml, struct buf *out)
+{
+    const char *text = find_element(xml, "<NextContinuationToken>");
+    const size_t size = strcspn(text, "<");
+    for (const char *at = text; size <= TOKEN_BYTES_MAX && at < text + size;) {
+        uint8_t byte;
+        at = read_character(at, &byte);
+        buf_append_byte(out, byte);
+    }
+}
+
+static bool is_empty_and_truncated(const struct s3_call *call)
+{
+    return s3_page_is_truncated(call) && strstr((const char *)call->page.data, "<Key>") == NULL;
+}
+
+void s3_listing_judge(struct s3_slot *slot)
+{
+    struct s3_call *call = slot->call;
+    const char *xml = buf_text(&call->page);
+    struct buf token = {0};
+    read_token(xml, &token);
+    const char *problem = NULL;
+    if (strstr(xml, "</ListBucketResult>") == NULL) {
+        problem = "the listing ends early";
+    } else if (buf_failed(&token)) {
+        problem = "out of memory";
+    } else if (token.size == 0 && is_empty_and_truncated(call)) {
+        problem = "the listing has an empty page without a continuation token";
+    }
+    if (problem != NULL) {
+        slot->outcome = (struct s3_outcome){.rc = ERR_IO, .is_temporary = true};
+        (void)snprintf(slot->outcome.text, sizeof(slot->outcome.text), "%s", problem);
+        buf_finish(&token);
+        return;
+    }
+    slot->pages +=
+        bytes_equal(buf_bytes(&token), buf_bytes(&call->token)) ? REPEATED_TOKEN_PAGES : 1;
+    buf_finish(&call->token);
+    call->token = token;
+}
+
+bool s3_listing_advance(struct s3_slot *slot)
+{
+    struct s3_outcome *outcome = &slot->outcome;
+    /* A store that refuses to go on must not pass for one that has no listings. */
+    if (slot->pages > 0 && s3_is_refusal(outcome->rc)) {
+        outcome->rc = ERR_IO;
+    }
+    if (slot->call->method != S3_LIST || outcome->rc != 0 || !is_empty_and_truncated(slot->call)) {
+        return false;
+    }
+    if (slot->pages >= S3_EMPTY_PAGES_MAX) {
+        *outcome = (struct s3_outcome){
+            .rc = ERR_IO,
+            .text = "the listing has too many empty pages; if the bucket keeps versions, let a "
+                    "lifecycle rule remove its delete markers"};
+        return false;
+    }
+    slot->failures = slot->overloads = 0;
+    return true;
+}
+
+bool s3_is_refusal(int rc)
+{
+    return rc == ERR_ACCESS || rc == ERR_INVALID || rc == ERR_NOT_FOUND;
 }
 
 static void read_object(const char *prefix, const char *xml, struct s3_object *out)
@@ -48,9 +152,11 @@ static void read_object(const char *prefix, const char *xml, struct s3_object *o
     out->size_bytes = strtoull(find_element(xml, "<Size>"), NULL, 10);
 }
 
-void s3_listing_read(struct s3_call *call, const char *xml)
+struct s3_object s3_listed(const struct s3_call *call)
 {
-    read_object(call->s3->options.prefix, xml, &call->listed);
+    struct s3_object object = {0};
+    read_object(call->s3->options.prefix, (const char *)call->page.data, &object);
+    return object;
 }
 
 bool s3_page_next(struct s3_call *call, struct s3_object *out)
@@ -69,4 +175,9 @@ bool s3_page_next(struct s3_call *call, struct s3_object *out)
 bool s3_page_is_truncated(const struct s3_call *call)
 {
     return strstr((const char *)call->page.data, "<IsTruncated>true<") != NULL;
+}
+
+struct bytes s3_page_token(const struct s3_call *call)
+{
+    return buf_bytes(&call->token);
 }

@@ -13,6 +13,7 @@
 #ifndef RAFTOGRAM_S3_S3_H
 #define RAFTOGRAM_S3_S3_H
 
+#include "base/buf.h"
 #include "base/metric.h"
 
 #include <stdbool.h>
@@ -27,6 +28,7 @@
 #define S3_DELETES_MAX 8
 #define S3_BUFFER_BYTES (1u << 20) /* what a running get has read ahead, at most */
 #define S3_PAGE_OBJECTS 1000
+#define S3_EMPTY_PAGES_MAX 10000 /* in a row */
 #define S3_ATTEMPTS_MAX 4
 #define S3_PATIENCE_MS 10000
 
@@ -102,7 +104,8 @@ int s3_get(struct s3 *s3, const char *key, uint64_t offset, uint64_t size,
 /* Succeeds also if there is no such object. */
 int s3_delete(struct s3 *s3, const char *key, const struct s3_events *events, struct s3_call **out);
 
-/* Finds the first object behind the key `after` whose key has the same first `shared_bytes`. */
+/* Finds the first object behind the key `after` whose key has the same first `shared_bytes`.
+ * After deletions, stores send empty pages that are truncated. The call continues past those. */
 int s3_list(struct s3 *s3, const char *after, size_t shared_bytes, const struct s3_events *events,
             struct s3_call **out);
 struct s3_object {
@@ -113,13 +116,18 @@ struct s3_object {
 /* The result of a listing that has succeeded. */
 struct s3_object s3_listed(const struct s3_call *call);
 
-/* As s3_list(), but finds up to S3_PAGE_OBJECTS objects. */
-int s3_list_page(struct s3 *s3, const char *after, size_t shared_bytes,
+/* As s3_list(), but finds up to S3_PAGE_OBJECTS objects. Unless `token` is empty, it says where
+ * they begin. It is copied. */
+int s3_list_page(struct s3 *s3, const char *after, size_t shared_bytes, struct bytes token,
                  const struct s3_events *events, struct s3_call **out);
 /* Takes the next object of a page that has succeeded. Returns false at its end. */
 bool s3_page_next(struct s3_call *call, struct s3_object *out);
-/* True if more objects follow that page. */
+/* True if more objects may follow that page. */
 bool s3_page_is_truncated(const struct s3_call *call);
+/* The token for the next page, valid until s3_close(). Some stores send none. */
+struct bytes s3_page_token(const struct s3_call *call);
+/* True for the errors of a listing that the store does not allow or support. */
+bool s3_is_refusal(int rc);
 
 /* Copies the next bytes of a get, and returns how many. If they are fewer than `size`, either
  * s3_poll() reports the end or `changed` follows. */

@@ -12,7 +12,7 @@
 #include <pthread.h>
 
 #define S3_SLOTS (S3_PUTS_MAX + S3_GETS_MAX + S3_DELETES_MAX + 1) /* the last is for listings */
-#define S3_ERROR_BODY_BYTES 4096 /* also holds a listing of one object */
+#define S3_ERROR_BODY_BYTES 4096
 #define S3_PAGE_BYTES_MAX (4u << 20)
 #define S3_KEY_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_/"
 
@@ -49,8 +49,8 @@ struct s3_call {
     bool is_closed;
     int rc;
     char error[S3_ERROR_BYTES];
-    struct s3_object listed; /* the thread's until the call has ended */
-    struct buf page;         /* likewise: the response, with a NUL behind it */
+    struct buf token; /* of a listing's next page; the thread's until the call has ended */
+    struct buf page;  /* likewise: the response, with a NUL behind it */
     size_t page_offset;
     /* Of a get. The ring holds the bytes from `read_bytes` up to `received_bytes`. */
     uint8_t *ring;
@@ -69,6 +69,7 @@ struct s3_slot {
     int failures; /* these three: since the last data */
     int overloads;
     uint64_t overload_ns; /* when the first one was */
+    int pages;            /* that a listing has read */
     enum s3_probe probe;
     struct s3_outcome denial; /* that the probes look into */
     bool uses_md5;            /* these four: of a put */
@@ -139,8 +140,10 @@ void s3_call_free(struct s3_call *call);
 /* ---- listing.c: on the thread ---- */
 
 void s3_listing_write_query(const struct s3_call *call, struct buf *out);
-/* Sets the call's `listed` from a successful response. */
-void s3_listing_read(struct s3_call *call, const char *xml);
+/* Takes the token of a successful response, or sets the slot's outcome to an error. */
+void s3_listing_judge(struct s3_slot *slot);
+/* Returns true if the call is a listing that goes on with its next page. */
+bool s3_listing_advance(struct s3_slot *slot);
 
 /* ---- retry.c and probe.c: on the thread, after an attempt ---- */
 

@@ -96,11 +96,14 @@ int marker_list_others(struct bucket_waiter *waiter, const uint8_t *cluster_id,
         rc = rc == 0 ? bucket_await(waiter, list) : rc;
         object = rc == 0 ? s3_listed(list) : (struct s3_object){0};
         s3_close(list);
+        if (i == 0 && s3_is_refusal(rc)) {
+            return 0;
+        }
         if (hex_read(object.key + strlen(KEY_PREFIX), CLUSTER_ID_BYTES, id) &&
             memcmp(id, cluster_id, CLUSTER_ID_BYTES) != 0) {
             out->count++;
             out->has_rival |= object.size_bytes == (uint64_t)2 * FILE_TAG_BYTES;
         }
     }
-    return rc == ERR_ACCESS || rc == ERR_INVALID || rc == ERR_NOT_FOUND ? 0 : rc;
+    return rc;
 }

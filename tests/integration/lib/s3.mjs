@@ -173,6 +173,15 @@ export function refuse(response, status, code, { elements = '', headers = {} } =
   response.end(`<?xml version="1.0" encoding="UTF-8"?>\n<Error><Code>${code}</Code>${elements}</Error>`);
 }
 
+const TOKEN_START = '1+/= &~%'; // tokens are opaque, so a client must encode them
+
+/** Responds with a page of [key, size]. With a `token` it is truncated, and '' leaves the token out. */
+export function sendPage(response, objects, token) {
+  const items = objects.map(([key, size]) => `<Contents><Key>${key}</Key><Size>${size}</Size></Contents>`);
+  const next = token ? `<NextContinuationToken>${token.replaceAll('&', '&amp;').replaceAll('"', '&#34;')}</NextContinuationToken>` : '';
+  return response.end(`<ListBucketResult><IsTruncated>${token !== undefined}</IsTruncated>${items.join('')}${next}</ListBucketResult>`);
+}
+
 /**
  * A store in this process, for quick tests. It checks each signature and content hash. `objects` maps keys to bytes, and
  * `requests` has the method, key and headers of each request. `intercept(request, response)` may be set: it runs after
@@ -180,11 +189,17 @@ export function refuse(response, status, code, { elements = '', headers = {} } =
  * background, so they are kept apart, in `markers` and with `interceptMarker`. Only they are listed, unless
  * `refusesListings` is set. `hidesMissing` reports a missing object as forbidden. `checksums` has the checksum headers that
  * it knows, and with `hasObjectLock` a PUT needs one. With `isVirtualHosted`, the bucket must be in the host name.
+ *
+ * `listings` has the prefix and token of each listing, which `interceptListing` gets too. Each page of up to `pageSize`
+ * objects follows `emptyPages` truncated ones without any, as after deletions. With `omitsTokens` it has no token.
  */
 export class MockS3 extends Store {
   objects = new Map();
   markers = new Map();
   requests = [];
+  listings = [];
+  pageSize = 1000;
+  emptyPages = 0;
   checksums = ['content-md5', 'x-amz-checksum-sha256'];
 
   /** `tls` has the key and cert of node:https. */
@@ -262,10 +277,16 @@ export class MockS3 extends Store {
     const refusal = this.refusesListings ? [403, 'AccessDenied'] : this.#judge(incoming, '');
     if (refusal) return refuse(response, ...refusal);
     const query = new URL(incoming.url, this.endpoint).searchParams;
-    const items = [...this.markers.keys()].filter((key) => key.startsWith(query.get('prefix')) && key > query.get('start-after'))
-      .sort().slice(0, Number(query.get('max-keys')))
-      .map((key) => `<Contents><Key>${key}</Key><Size>${this.markers.get(key).length}</Size></Contents>`);
-    return response.end(`<ListBucketResult>${items.join('')}</ListBucketResult>`);
+    const listing = { prefix: query.get('prefix'), token: query.get('continuation-token') };
+    this.listings.push(listing);
+    if (this.interceptListing?.(listing, response)) return undefined;
+    if (listing.token !== null && !listing.token.startsWith(TOKEN_START)) return refuse(response, 400, 'InvalidArgument');
+    const [after, skipped] = listing.token ? JSON.parse(listing.token.slice(TOKEN_START.length)) : [query.get('start-after') ?? '', 0];
+    if (skipped < this.emptyPages) return sendPage(response, [], TOKEN_START + JSON.stringify([after, skipped + 1]));
+    const keys = [...this.markers.keys()].filter((key) => key.startsWith(listing.prefix) && key > after).sort();
+    const page = keys.slice(0, Math.min(this.pageSize, Number(query.get('max-keys'))));
+    const token = this.omitsTokens ? '' : TOKEN_START + JSON.stringify([page.at(-1), 0]);
+    return sendPage(response, page.map((key) => [key, this.markers.get(key).length]), page.length < keys.length ? token : undefined);
   }
 
   #send(object, range, response) {
