@@ -5,6 +5,7 @@
 #include "backup/backup.h"
 #include "base/errors.h"
 #include "base/progress.h"
+#include "base/sync_folder.h"
 #include "base/write.h"
 #include "cli/complain.h"
 #include "cli/output.h"
@@ -196,8 +197,11 @@ static int lock_partial(struct save *save, int open_flags)
     }
     struct stat opened;
     struct stat named;
-    if (flock(save->fd, LOCK_EX | LOCK_NB) != 0 || fstat(save->fd, &opened) != 0 ||
-        lstat(save->partial, &named) != 0 || opened.st_ino != named.st_ino) {
+    /* A share may have no locks. The file is still checked before it gets its name. */
+    const bool is_taken = flock(save->fd, LOCK_EX | LOCK_NB) != 0 && errno != ENOLCK &&
+                          errno != ENOTSUP && errno != ENOSYS;
+    if (is_taken || fstat(save->fd, &opened) != 0 || lstat(save->partial, &named) != 0 ||
+        opened.st_ino != named.st_ino) {
         complain("%s: another raftogramctl writes it", save->partial);
         return EXIT_REFUSED;
     }
@@ -258,17 +262,14 @@ static int sync_folder_of(const char *path)
 {
     char copy[PATH_MAX];
     snprintf(copy, sizeof(copy), "%s", path);
-    int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int rc = fd >= 0 && fsync(fd) == 0 ? 0 : errno;
-    if (fd >= 0) {
-        close(fd);
-    }
-    return rc;
+    return sync_folder(dirname(copy));
 }
 
 static int finish_file(struct save *save)
 {
-    if (fsync(save->fd) != 0) {
+    /* A share may report a failed write only at a close. Closing a copy keeps the lock. */
+    const int copy = fsync(save->fd) == 0 ? dup(save->fd) : -1;
+    if (copy < 0 || close(copy) != 0) {
         return refuse_file(save->partial, errno);
     }
     int code = check_partial(save);

@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "base/random.h"
+#include "base/sync_folder.h"
 #include "base/write.h"
 
 #include <dirent.h>
@@ -43,12 +44,7 @@ static int sync_parent(struct destination *destination, const char *path)
     char copy[PATH_BYTES];
     (void)snprintf(copy, sizeof(copy), "%s", path);
     const char *parent = dirname(copy);
-    const int fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const int rc = fd >= 0 && fsync(fd) == 0 ? 0 : fail(destination, parent);
-    if (fd >= 0) {
-        close(fd);
-    }
-    return rc;
+    return sync_folder(parent) == 0 ? 0 : fail(destination, parent);
 }
 
 /* Makes every folder that ends at a slash in `path`. */
@@ -90,6 +86,20 @@ static int write_file(struct destination *destination, char *path, struct bytes 
     return rc;
 }
 
+/* Closes `fd`, and first syncs it unless `rc` is an error. A share may upload only at the close. */
+static int finish_file(struct destination *destination, const char *path, int fd, int rc)
+{
+    if (fd < 0) {
+        return rc;
+    }
+    if (rc == 0 && fsync(fd) != 0) {
+        rc = fail(destination, path);
+    }
+    /* The verification then reads the disk, and the store keeps its share of the cache. */
+    (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+    return close(fd) != 0 && rc == 0 ? fail(destination, path) : rc;
+}
+
 static int put_atomically(struct destination *destination, const struct transfer *item)
 {
     char path[PATH_BYTES], partial[PATH_BYTES + 16];
@@ -99,11 +109,9 @@ static int put_atomically(struct destination *destination, const struct transfer
     (void)snprintf(partial, sizeof(partial), "%s.%08" PRIx32, path, tag);
     int fd = -1;
     int rc = write_file(destination, partial, buf_bytes(&item->data), &fd);
-    if (rc == 0 && (fd < 0 || fsync(fd) != 0 || rename(partial, path) != 0)) {
+    rc = finish_file(destination, path, fd, rc);
+    if (rc == 0 && rename(partial, path) != 0) {
         rc = fail(destination, path);
-    }
-    if (fd >= 0) {
-        close(fd);
     }
     if (rc != 0) {
         (void)unlink(partial);
@@ -125,16 +133,8 @@ static int put(struct destination *destination, struct batch *batch)
                              : write_file(destination, path, buf_bytes(&item->data), &fds[count]);
     }
     for (size_t i = 0; i < count; i++) {
-        if (fds[i] < 0) {
-            continue;
-        }
-        if (rc == 0 && fsync(fds[i]) != 0) {
-            write_path(destination, batch->items[i].key, path);
-            rc = fail(destination, path);
-        }
-        /* The verification then reads the disk, and the store keeps its share of the cache. */
-        (void)posix_fadvise(fds[i], 0, 0, POSIX_FADV_DONTNEED);
-        close(fds[i]);
+        write_path(destination, batch->items[i].key, path);
+        rc = finish_file(destination, path, fds[i], rc);
     }
     return rc == 0 && count > 0 ? sync_parent(destination, path) : rc;
 }
@@ -231,6 +231,15 @@ static void unlock(struct destination *destination)
     dir->lock_fd = -1;
 }
 
+/* Going on without the lock is unsafe: a pruning that gets it takes all other runs for dead. */
+static int fail_to_lock(struct destination *destination, const char *path)
+{
+    return errand_fail(destination->errand, ERR_IO,
+                       "%s: cannot be locked: %s; if no other host writes there, mount the share "
+                       "with nolock (NFS) or nobrl (SMB)",
+                       path, strerror(errno));
+}
+
 /* The lock is on a file, since NFS locks only what is open for writing. */
 static int lock(struct destination *destination, const char *cluster)
 {
@@ -244,7 +253,8 @@ static int lock(struct destination *destination, const char *cluster)
     dir->lock_fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     rc = dir->lock_fd < 0 ? fail(destination, path) : 0;
     while (rc == 0 && flock(dir->lock_fd, LOCK_EX | LOCK_NB) != 0) {
-        rc = errno == EWOULDBLOCK ? errand_look(destination->errand) : fail(destination, path);
+        rc = errno == EWOULDBLOCK ? errand_look(destination->errand)
+                                  : fail_to_lock(destination, path);
         (void)poll(NULL, 0, LOCK_POLL_MS);
     }
     if (rc != 0) {
