@@ -18,7 +18,7 @@ COMPAT_PACKAGES=(libjwt-dev) # for the release 71b341c
 TEST_PACKAGES=(
     "${BUILD_PACKAGES[@]}" "${COMPAT_PACKAGES[@]}"
     clang libclang-rt-dev systemd strace groff-base zsh fish argon2 iproute2 apprise protobuf-compiler-grpc
-    weechat-headless weechat-plugins ii oathtool pebble firefox-esr python3-aiosmtpd zbar-tools zstd
+    weechat-headless weechat-plugins ii oathtool pebble firefox-esr python3-aiosmtpd zbar-tools zstd age
     debootstrap systemd-container openssh-client procps
 )
 # The foreign clients of README's examples, which Debian has not, or too old; see setup_tools.

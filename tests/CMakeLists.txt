@@ -94,6 +94,16 @@ raftogram_target(raftogram-alter-store)
 target_include_directories(raftogram-alter-store PRIVATE ${CMAKE_SOURCE_DIR}/node)
 target_link_libraries(raftogram-alter-store PRIVATE raftogram_store)
 
+# For tests/integration/backups/.
+add_executable(raftogram-age integration/age.c)
+raftogram_target(raftogram-age)
+target_link_libraries(raftogram-age PRIVATE raftogram_backups)
+if(NOT RAFTOGRAM_SANITIZE)
+  add_library(raftogram-share MODULE integration/share.c)
+  raftogram_target(raftogram-share)
+  set_target_properties(raftogram-share PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+endif()
+
 add_test(NAME check_layers COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/check_layers.py
                                    ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
 add_test(NAME check_layers_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/check_layers_test.py)
