@@ -231,9 +231,9 @@ int age_generate_identity(struct buf *out)
     if (rc != 0) {
         return rc;
     }
-    char created[32];
+    char created[32] = "";
     struct tm parts;
-    strftime(created, sizeof(created), "%FT%TZ", gmtime_r(&(time_t){time(NULL)}, &parts));
+    (void)strftime(created, sizeof(created), "%FT%TZ", gmtime_r(&(time_t){time(NULL)}, &parts));
     char digits[DIGITS + 1] = "";
     encode("age", identity.recipient, digits);
     buf_printf(out, "# created: %s\n# public key: age1%s\n", created, digits);

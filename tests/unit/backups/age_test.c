@@ -1,5 +1,6 @@
 /* age's files and keys. tests/integration/backups/age.test.mjs compares them with the real age. */
 #include "backups/age.h"
+#include "base/check.h"
 #include "base/errors.h"
 #include "lib/scratch.h"
 
@@ -21,7 +22,9 @@ static int countdown = -1; /* OpenSSL's allocations until one fails */
 
 static void *allocate(size_t size, const char *source, int line)
 {
-    return countdown >= 0 && countdown-- == 0 ? NULL : malloc(size);
+    const bool fails = countdown == 0;
+    countdown -= countdown >= 0;
+    return fails ? NULL : malloc(size);
 }
 
 static int parse(struct bytes saved, struct age_identity *out)
@@ -178,6 +181,7 @@ static void test_a_new_key_must_be_private_and_opens_no_other_file(void **state)
 {
     char path[PATH_MAX];
     int fd = scratch_make_file(path, sizeof(path), "age");
+    CHECK(fd >= 0);
     buf_reset(&file);
     assert_int_equal(age_generate_identity(&file), 0);
     assert_int_equal(write(fd, file.data, file.size), file.size);
