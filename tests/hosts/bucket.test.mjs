@@ -23,11 +23,11 @@ async function prepareHost(number) {
   await host.login().type('sudo /srv/archive/install');
 }
 
-network.step('backup.md: a new cluster stores its backups in the bucket', async () => {
+network.step('backup.md: a new cluster stores encrypted backups in the bucket', async () => {
   [store] = await Promise.all([storing, prepareHost(1)]);
   await laptop.receive('backup.credentials', readFileSync(store.credentialsFile));
   const [init, , check] = backup('Setting up');
-  const steps = await shell.type(init.with(' init ', ` init -acme admin@example.com ${acmeFlag} `));
+  const steps = await shell.type(init.with(' init ', ` init -backup-key -acme admin@example.com ${acmeFlag} `));
   await shell.type(printed(steps, /^(tar|ssh) /));
   await host.event('acme_issued');
   await shell.type(`${printed(steps, /^raftogramctl login/).replace('USER', 'alice')} -invite-file cluster/node1/setup-code`, { input: PASSWORD });
@@ -60,7 +60,7 @@ network.step('without the old series, erased data leaves the bucket with the ear
   const folderOf = ({ key }) => key.split('/')[0];
   assert.equal(new Set((await store.list()).filter(({ key }) => dirname(key) !== '.').map(folderOf)).size, 2);
   const { series } = await shell.json('raftogramctl backup series');
-  assert.equal(series, (await shell.json('raftogramctl status')).clusterId);
+  assert.ok((await store.list()).some((object) => folderOf(object) === series));
   // The page uses the AWS CLI for this, which is larger than all the rest of a host.
   for (const object of await store.list()) if (folderOf(object) !== series) await store.delete(object.key);
 

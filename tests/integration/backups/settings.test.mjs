@@ -50,9 +50,9 @@ test('-check-config and a reload say what is wrong with the key file', async () 
 test('init -backup-key gives all nodes one private key, later ones too, and asks for a copy', async () => {
   const directory = join(cluster.dir, 'made');
   const read = (...path) => readFileSync(join(directory, ...path), 'utf8');
-  const { stdout } = await ctl(['init', directory, 'a=127.0.0.1', 'b=127.0.0.2', 'd=127.0.0.4', '-backup-key']);
+  const { stdout } = await ctl(['init', directory, 'a=a.example', 'b=b.example', 'd=d.example', '-backup-key']);
   assert.match(stdout, /lost without a copy of that key elsewhere/);
-  const add = ['init', '-add-node', directory, 'c=127.0.0.3', '-in-place'];
+  const add = ['init', '-add-node', directory, 'c=c.example', '-in-place'];
   assert.match((await ctl([...add, '-backup-key'], { code: 2 })).stderr, /is for a new cluster/);
   await ctl(add);
   for (const name of 'abcd') {
