@@ -12,10 +12,11 @@ function rowOf({ nodeId, isDown, isVoter, isReplica }) {
 }
 
 /** @param {import('./admin_account.js').Admin} admin */
-export function serversTab({ health, showCluster }) {
+export function serversTab(admin) {
+  const { health, showCluster } = admin;
   const summary = make('p', { id: 'servers-summary', role: 'status' });
   const list = make('ul', { class: 'rows', id: 'server-list' });
-  const backups = backupsSection();
+  const backups = backupsSection(admin);
   const render = () => {
     backups.render(health.backups);
     setText(summary, health.current?.text ?? 'Waiting for the server to respond…');

@@ -1,34 +1,63 @@
 // What the state of the scheduled backups means for the team.
 import { duration } from '../lib/format.js';
 
-/** @typedef {import('../raftogram.js').Methods['Status'][1]['backups']} BackupsStatus */
+/** @typedef {NonNullable<import('../raftogram.js').Methods['Status'][1]['backups']>} BackupsStatus */
 /**
  * @typedef {object} BackupHealth
- * @property {string} sign empty unless backups are failing
+ * @property {string} sign empty unless a restore is at risk
  * @property {string} text
+ * @property {string} verification empty if the server does not report on it
  * @property {string} destination empty if none is set
  * @property {string[]} warnings
  */
 
+const ASK = 'Ask whoever runs your servers to look at “raftogramctl status”.';
+
+/** @param {number} ms */
+const span = (ms) => duration(Math.max(0, Math.round(ms / 1000))).replace(/ 0 \w+$/, '');
+
+/** @param {BackupsStatus} backups */
+function destinationOf({ destination, isEncrypted }) {
+  const [, bucket, prefix] = /^s3:\/\/([^/]+)\/?(.*)$/.exec(destination) ?? [];
+  const place = bucket ? `the storage bucket “${bucket}”${prefix && `, under “${prefix}”`}` : `this server’s folder “${destination.replace(/^\.\//, '')}”`;
+  return `Backups are kept in ${place}. ${isEncrypted ? 'They are encrypted, and cannot be restored without their key.' : 'They are not encrypted.'}`;
+}
+
 /**
  * @param {BackupsStatus} backups
+ * @param {number} now
+ */
+function verificationOf({ verifyEveryMs, lastVerifiedUnixMs }, now) {
+  if (verifyEveryMs === undefined) return '';
+  const [everyMs, lastMs] = [Number(verifyEveryMs), Number(lastVerifiedUnixMs)];
+  const last = lastMs > 0 ? `The last complete verification was ${span(now - lastMs)} ago.` : 'There has been no complete verification yet.';
+  return `${last} ${everyMs > 0 ? `All backups are checked for damage every ${span(everyMs)}.` : 'Checks for damage are turned off.'}`;
+}
+
+/**
+ * @param {BackupsStatus | null | undefined} backups
  * @param {number} now
  * @returns {BackupHealth}
  */
 export function backupHealthOf(backups, now) {
   if (!backups) {
-    return { sign: '', text: 'No automatic backups are set up.', destination: '',
+    return { sign: '', text: 'No automatic backups are set up.', verification: '', destination: '',
       warnings: ['If the servers’ disks are lost, so is everything in this chat. Ask whoever runs your servers to set up backups.'] };
   }
-  const { destination, error, isRunning, isOnDataDisk, isUnowned } = backups;
+  const { error, isRunning, isOnDataDisk, isUnowned, damagedCount = 0, histories = [] } = backups;
   const lastMs = Number(backups.lastSuccessUnixMs);
-  const seconds = (/** @type {number} */ ms) => duration(Math.max(0, Math.round(ms / 1000))).replace(/ 0 \w+$/, '');
-  const last = lastMs > 0 ? `The last good backup was ${seconds(now - lastMs)} ago.` : 'There is no backup yet.';
-  const next = isRunning ? 'One is running now.' : `They run every ${seconds(Number(backups.everyMs))}.`;
-  const warnings = [
-    error && `Backups are failing. Tell whoever runs your servers: ${error}`,
-    isOnDataDisk && 'The backups are on the same disk as the chat, and would be lost with it.',
-    isUnowned && 'Old backups are not removed, because this server was moved or copied. Ask whoever runs your servers to look at “raftogramctl status”.',
-  ].filter((warning) => typeof warning === 'string').filter(Boolean);
-  return { sign: error ? 'Backups failing' : '', text: error ? last : `${last} ${next}`, destination, warnings };
+  const last = lastMs > 0 ? `The last ${damagedCount > 0 ? '' : 'good '}backup was ${span(now - lastMs)} ago.` : 'There is no backup yet.';
+  const next = isRunning ? 'One is running now.' : `They run every ${span(Number(backups.everyMs))}.`;
+  const hosts = [...new Set(histories.map(({ host }) => host || 'an unknown server'))].sort().join(', ');
+  const problems = [
+    { holds: damagedCount > 0, sign: 'Backups damaged',
+      text: `${damagedCount === 1 ? '1 backup is' : `${damagedCount} backups are`} damaged, and cannot be restored in full. ${ASK}` },
+    { holds: Boolean(error), sign: 'Backups failing', text: `Backups are failing. Tell whoever runs your servers: ${error}` },
+    { holds: histories.length > 1, sign: 'Backups conflict',
+      text: `${histories.length} copies of this chat have stored backups here (from ${hosts}), so a restore could bring back the wrong one. ${ASK}` },
+    { holds: isOnDataDisk, text: 'The backups are on the same disk as the chat, and would be lost with it.' },
+    { holds: isUnowned, text: `Old backups are not removed, because this server was moved or copied. ${ASK}` },
+  ].filter(({ holds }) => holds);
+  return { sign: problems[0]?.sign ?? '', text: error ? last : `${last} ${next}`, verification: verificationOf(backups, now),
+    destination: destinationOf(backups), warnings: problems.map(({ text }) => text) };
 }

@@ -16,6 +16,7 @@ const PROBLEMS = {
   USER_EXISTS: 'This username is taken. Choose another one.',
   INVITE_INVALID: 'This link has expired, was withdrawn or was already used. Ask an admin for a new one.',
   EMAIL_TAKEN: 'Another account has this address.',
+  BACKUP_FAILED: 'The backup has failed.',
   MAIL_DISABLED: 'This server sends no mail.',
   IDENTITY_TAKEN: 'That single sign-on login already belongs to another account.',
   LAST_ADMIN: 'This is the last admin. Make somebody else an admin first.',

@@ -1,4 +1,4 @@
-// The admin's area shows the age of the last backup, and that backups fail.
+// The admin's area takes a backup, and shows their age, their place and what is wrong with them.
 // Long: it opens a browser.
 import assert from 'node:assert/strict';
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -14,31 +14,55 @@ import { SETUP_CODE, Team } from '../lib/team.mjs';
 test('the words give the age, and say when there are no backups', () => {
   const status = { destination: 's3://b/', lastSuccessUnixMs: '60000', everyMs: '3600000', error: '' };
   assert.deepEqual(backupHealthOf(status, 360000),
-    { sign: '', text: 'The last good backup was 5 min ago. They run every 1 h.', destination: 's3://b/', warnings: [] });
+    { sign: '', text: 'The last good backup was 5 min ago. They run every 1 h.', verification: '',
+      destination: 'Backups are kept in the storage bucket “b”. They are not encrypted.', warnings: [] });
   assert.match(backupHealthOf({ ...status, lastSuccessUnixMs: '0', isRunning: true }, 0).text, /no backup yet. One is running/);
   assert.match(backupHealthOf(undefined, 0).text, /^No automatic backups/);
 });
 
-test('an admin sees the last backup, and a failure also in the sidebar', async (t) => {
+test('the words give the verification and the encryption, and damage or a second history raise the sign', () => {
+  const of = (more) => backupHealthOf({ destination: 's3://b/chat/', lastSuccessUnixMs: '1', everyMs: '1000', error: '',
+    verifyEveryMs: '604800000', lastVerifiedUnixMs: '60000', ...more }, 360000);
+  assert.match(of({}).verification, /verification was 5 min ago.* every 7 d\./);
+  assert.match(of({ verifyEveryMs: '0', lastVerifiedUnixMs: '0' }).verification, /no complete verification yet.*turned off/);
+  assert.match(of({ isEncrypted: true }).destination, /bucket “b”, under “chat\/”\. They are encrypted/);
+  const damaged = of({ damagedCount: 2, isOnDataDisk: true });
+  assert.equal(damaged.sign, 'Backups damaged');
+  assert.match(damaged.warnings[0], /^2 backups are damaged/);
+  assert.doesNotMatch(damaged.text, /good/);
+  const copied = of({ histories: [{ host: 'chat1' }, { host: '' }] });
+  assert.equal(copied.sign, 'Backups conflict');
+  assert.match(copied.warnings[0], /^2 copies.*an unknown server, chat1/);
+});
+
+test('an admin takes a backup, and sees a failure also in the sidebar', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'raftogram-backups-'));
   const dir = join(folder, 'backups');
-  const [browser, team] = await Promise.all([launch(), Team.start(1, { extra: `backups: {dir: ${dir}, every: 2s}` })]);
+  const [browser, team] = await Promise.all([launch(), Team.start(1, { extra: `backups: {dir: ${dir}, every: 1h}` })]);
   t.after(async () => {
     await Promise.all([browser.close(), team.stop()]);
     rmSync(folder, { recursive: true });
   });
   const root = await team.register(SETUP_CODE, 'root');
-  await root.call('CreateChannel', { channelId: 'general' }, { retry: true });
   await root.call('TakeBackup', {});
+  await root.call('CreateChannel', { channelId: 'general' }, { retry: true });
   const page = await team.open(browser, root, '#general', WITHOUT_WORKER);
   const see = (selector, hasText) => page.locator(selector, { hasText }).waitFor();
   await fromAccountMenu(page, '#admin-button');
   await page.getByRole('tab', { name: 'Servers' }).click();
+  await root.call('CreateChannel', { channelId: 'new' });
+  const backUp = () => page.getByRole('button', { name: 'Back up now' }).click();
+  await backUp();
+  await see('#backup-form', 'The backup is complete.');
+  await see('#backups-destination', `folder “${dir}”`);
+  await see('#backups-verification', 'complete verification');
   await see('#backups-summary', /The last good backup was \d+ s ago/);
   await see('#backups-warnings', 'same disk');
 
   renameSync(dir, `${dir}.away`);
   writeFileSync(dir, '');
+  await backUp();
+  await see('#backup-form', 'The backup has failed.');
   await see('#backups-warnings', /Backups are failing.*backups/);
   assert.equal(await page.textContent('#cluster-sign'), 'Backups failing');
   assert.deepEqual(await findings(page, '#admin-dialog'), []);
