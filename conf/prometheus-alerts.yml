@@ -268,6 +268,33 @@ groups:
           summary: "{{ $labels.instance }}: the last good backup is older than two intervals"
           description: Whatever was written since then is in no backup. raftogramctl status shows the cause.
 
+      - alert: RaftogramBackupDamaged
+        expr: raftogram_backup_damaged > 0
+        for: 15m # backups are also marked while they are repaired
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $value }} of the kept backups cannot be restored in full"
+          description: The node has not repaired them. raftogramctl backup list names them. Check the destination's disk or store.
+
+      - alert: RaftogramBackupsNotVerified
+        # Until the first complete pass, the time counts from the node's start.
+        expr: >
+          time() - (raftogram_backup_last_verified_timestamp_seconds > 0 or process_start_time_seconds)
+          > 2 * (raftogram_backup_verify_interval_seconds > 0)
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }}: the backups have had no complete verification for two intervals"
+          description: Damage may go unnoticed. Check raftogramctl status, and raise backups.verify_every if the destination is slow.
+
+      - alert: RaftogramBackupHistoriesDiffer
+        expr: max by (job) (raftogram_backup_histories) > 1
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.job }} and a copy of it have written the same series of backups"
+          description: A restore could take the wrong one. Stop the copy, and run raftogramctl backup own on the cluster to keep.
+
       - alert: RaftogramBackupsNotOwned
         expr: max by (job) (raftogram_backup_unowned) > 0
         for: 15m

@@ -134,6 +134,24 @@ test('alerts fire for backups that fail, are old or are not pruned, but not with
     exp_samples: firing.map((labels) => ({ labels: `{${labels}}`, value: 1 })) }] });
 });
 
+test('alerts fire for backups that stay damaged, go unverified or have two histories', has('promtool'), () => {
+  const verified = (job, last, interval, start = 0) => ({
+    [`raftogram_backup_last_verified_timestamp_seconds{job="${job}"}`]: `${last}x60`,
+    [`raftogram_backup_verify_interval_seconds{job="${job}"}`]: `${interval}x60`,
+    [`process_start_time_seconds{job="${job}"}`]: `${start}x60`,
+  });
+  const firing = { damaged: 'BackupDamaged', stale: 'BackupsNotVerified', never: 'BackupsNotVerified', copied: 'BackupHistoriesDiffer' };
+  testAlerts({
+    'raftogram_backup_damaged{job="damaged"}': '0x40 2x20',
+    'raftogram_backup_damaged{job="repairing"}': '0x55 6x5',
+    'raftogram_backup_histories{job="copied"}': '1x50 2x10',
+    'raftogram_backup_histories{job="alone"}': '1x60',
+    ...verified('stale', 60, 600, 3000), ...verified('never', 0, 600), ...verified('new', 0, 600, 3000),
+    ...verified('recent', 3000, 600), ...verified('off', 0, 0),
+  }, { promql_expr_test: [{ expr: 'sum by (alertname, job) (ALERTS{alertstate="firing"})', eval_time: '60m',
+    exp_samples: Object.entries(firing).map(([job, name]) => ({ labels: `{alertname="Raftogram${name}",job="${job}"}`, value: 1 })) }] });
+});
+
 test('alerts fire for hooks that fail, fall behind or skip messages, but not for one that catches up', has('promtool'), () => {
   const firing = ['alertname="RaftogramHooksFailing",job="dead"', 'alertname="RaftogramHookBehind",job="slow"',
     'alertname="RaftogramHookLostMessages",job="rejected"', 'alertname="RaftogramHookLostMessages",job="trimmed"'];
