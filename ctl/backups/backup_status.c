@@ -3,13 +3,16 @@
 
 #include "base/clock.h"
 #include "base/cluster.h"
+#include "base/hex.h"
 #include "cli/complain.h"
 #include "cli/output.h"
 #include "cli/text.h"
-#include "client/follow.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+
+#define AGE_BYTES 32
 
 bool backup_status_is_shared(const Raftogram__V1__BackupsStatus *backups)
 {
@@ -19,7 +22,9 @@ bool backup_status_is_shared(const Raftogram__V1__BackupsStatus *backups)
 static bool share_series(const Raftogram__V1__BackupsStatus *a,
                          const Raftogram__V1__BackupsStatus *b)
 {
-    return backup_status_is_shared(a) && b != NULL && strcmp(a->destination, b->destination) == 0;
+    return backup_status_is_shared(a) && b != NULL && strcmp(a->destination, b->destination) == 0 &&
+           a->is_encrypted == b->is_encrypted &&
+           (!a->is_encrypted || strcmp(a->series, b->series) == 0);
 }
 
 static void print_line(const char *node_id, const char *text, const char *detail)
@@ -35,12 +40,53 @@ static void print_line(const char *node_id, const char *text, const char *detail
     buf_finish(&line);
 }
 
+static void format_age(int64_t unix_ms, char out[AGE_BYTES])
+{
+    const int64_t age_ms = clock_wall_ms(clock_system()) - unix_ms;
+    output_format_seconds(age_ms > 0 ? (uint64_t)age_ms / 1000 : 0, out, AGE_BYTES);
+}
+
+static void print_findings(const char *node_id, const Raftogram__V1__BackupsStatus *backups)
+{
+    char age[AGE_BYTES];
+    char text[160];
+    if (backups->last_verified_unix_ms > 0) {
+        format_age(backups->last_verified_unix_ms, age);
+        (void)snprintf(text, sizeof(text), "last complete verification of the backups %s ago", age);
+        print_line(node_id, text, "");
+    }
+    if (backups->damaged_count > 0) {
+        (void)snprintf(text, sizeof(text),
+                       "BACKUPS DAMAGED: %" PRIu32
+                       " cannot be restored whole; raftogramctl backup list marks the damaged ones",
+                       backups->damaged_count);
+        print_line(node_id, text, "");
+    }
+    if (backups->n_histories > 0) {
+        print_line(node_id,
+                   "SEVERAL HISTORIES: this cluster and a copy have both written backups. Stop the "
+                   "wrong one, and run raftogramctl backup own on the other",
+                   "");
+    }
+    for (size_t i = 0; i < backups->n_histories; i++) {
+        const Raftogram__V1__BackupHistory *history = backups->histories[i];
+        const bool is_own = strcmp(history->backup_id, backups->last_backup_id) == 0;
+        format_age(history->unix_ms, age);
+        (void)snprintf(text, sizeof(text), "%.20s, %s ago, from host %.64s", history->backup_id,
+                       age, history->host[0] != '\0' ? history->host : "unknown");
+        print_line(node_id,
+                   is_own ? "  this history ends with backup "
+                          : "  another history ends with backup ",
+                   text);
+    }
+}
+
 /* A node learns of another's backup a little later, so the newest one counts. */
 static void print_series(const Raftogram__V1__StatusResponse *const *statuses, size_t count,
                          size_t at)
 {
     const Raftogram__V1__BackupsStatus *own = statuses[at]->backups;
-    int64_t last_ms = own->last_success_unix_ms;
+    const Raftogram__V1__BackupsStatus *latest = own;
     bool is_running = own->is_running;
     for (size_t i = 0; i < count; i++) {
         const Raftogram__V1__BackupsStatus *other = statuses[i]->backups;
@@ -50,20 +96,25 @@ static void print_series(const Raftogram__V1__StatusResponse *const *statuses, s
         if (i < at) {
             return;
         }
-        last_ms = other->last_success_unix_ms > last_ms ? other->last_success_unix_ms : last_ms;
+        const bool is_worse =
+            other->last_success_unix_ms == latest->last_success_unix_ms &&
+            other->damaged_count + other->n_histories > latest->damaged_count + latest->n_histories;
+        latest =
+            other->last_success_unix_ms > latest->last_success_unix_ms || is_worse ? other : latest;
         is_running |= other->is_running;
     }
-    const int64_t age_ms = clock_wall_ms(clock_system()) - last_ms;
+    const char *node_id = backup_status_is_shared(own) ? NULL : statuses[at]->node_id;
     const char *running = is_running ? ", one is running" : "";
-    char age[32];
+    char age[AGE_BYTES];
     char text[128];
-    output_format_seconds(age_ms > 0 ? (uint64_t)age_ms / 1000 : 0, age, sizeof(age));
-    if (last_ms > 0) {
+    format_age(latest->last_success_unix_ms, age);
+    if (latest->last_success_unix_ms > 0) {
         (void)snprintf(text, sizeof(text), "last backup %s ago%s, in ", age, running);
     } else {
         (void)snprintf(text, sizeof(text), "NO BACKUP yet%s, in ", running);
     }
-    print_line(backup_status_is_shared(own) ? NULL : statuses[at]->node_id, text, own->destination);
+    print_line(node_id, text, own->destination);
+    print_findings(node_id, latest);
 }
 
 void backup_status_print(const Raftogram__V1__StatusResponse *const *statuses, size_t count)
@@ -98,17 +149,27 @@ void backup_status_print(const Raftogram__V1__StatusResponse *const *statuses, s
 
 int backup_series(struct cluster *cluster, const struct arguments *arguments)
 {
-    char id[CLUSTER_ID_BYTES_MAX + 1] = "";
-    const int code = follow_learn_cluster(cluster, NULL, id);
+    Raftogram__V1__StatusRequest request = RAFTOGRAM__V1__STATUS_REQUEST__INIT;
+    Raftogram__V1__StatusResponse *status;
+    const struct cluster_call call = {
+        .kind = CALL_READ,
+        .path = "/raftogram.v1.Cluster/Status",
+        .request = &request.base,
+        .response = &raftogram__v1__status_response__descriptor,
+    };
+    int code = cluster_call(cluster, &call, (ProtobufCMessage **)&status);
     if (code != 0) {
         return code;
     }
-    if (strspn(id, "0123456789abcdef") != CLUSTER_ID_HEX_BYTES ||
-        id[CLUSTER_ID_HEX_BYTES] != '\0') {
-        complain("the node has not named its cluster; that needs the permission status, and a "
-                 "cluster that has bootstrapped");
-        return EXIT_REFUSED;
+    const bool is_encrypted = status->backups != NULL && status->backups->is_encrypted;
+    const char *name = is_encrypted ? status->backups->series : status->cluster_id;
+    uint8_t id[CLUSTER_ID_BYTES];
+    if (hex_read(name, sizeof(id), id)) {
+        printf(arguments->is_json ? "{\"series\":\"%s\"}\n" : "%s\n", name);
+    } else {
+        complain("the node has no series yet; raftogramctl status shows why");
+        code = EXIT_REFUSED;
     }
-    printf(arguments->is_json ? "{\"series\":\"%s\"}\n" : "%s\n", id);
-    return EXIT_DONE;
+    raftogram__v1__status_response__free_unpacked(status, NULL);
+    return code;
 }

@@ -28,9 +28,10 @@ static bool find_later(struct fetching *fetching)
     struct backups_entry *entries = NULL;
     size_t count = 0;
     const bool is_later = backups_list(fetching->session->backups, &entries, &count) == 0 &&
-                          count > 0 && strcmp(entries[count - 1].id, fetching->latest) != 0;
+                          count > 0 &&
+                          strcmp(series_latest(entries, count)->id, fetching->latest) != 0;
     if (is_later) {
-        memcpy(fetching->latest, entries[count - 1].id, sizeof(fetching->latest));
+        memcpy(fetching->latest, series_latest(entries, count)->id, sizeof(fetching->latest));
     }
     free(entries);
     return is_later;
@@ -68,13 +69,10 @@ static int fetch(struct series_session *session)
         return series_refuse_empty(session);
     }
     if (strcmp(fetching.id, "latest") == 0) {
-        memcpy(fetching.latest, session->entries[session->count - 1].id, sizeof(fetching.latest));
+        const struct backups_entry *latest = series_latest(session->entries, session->count);
+        memcpy(fetching.latest, latest->id, sizeof(fetching.latest));
         fetching.id = fetching.latest;
-        if (session->entries[session->count - 1].is_foreign) {
-            complain("%s was taken by a node whose data_dir was copied or moved; if that was a "
-                     "drill, fetch the owner's newest from raftogramctl backup list",
-                     fetching.id);
-        }
+        series_explain_latest(session, latest);
     }
     int code = arguments_expand_path(arguments->operands[2], path);
     if (code == 0) {

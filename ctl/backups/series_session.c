@@ -2,6 +2,7 @@
 #include "backups/series_session.h"
 
 #include "backups/node_user.h"
+#include "base/clock.h"
 #include "base/errors.h"
 #include "base/hex.h"
 #include "cli/complain.h"
@@ -9,6 +10,7 @@
 #include "cli/stop.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -29,85 +31,214 @@ int series_refuse(struct series_session *session, int rc)
     return EXIT_REFUSED;
 }
 
-static int select_cluster(struct series_session *session, const uint8_t id[CLUSTER_ID_BYTES])
+/* ---- choosing a series ---- */
+
+static bool is_action(const struct series_session *session, const char *name)
 {
-    free(session->entries);
-    session->entries = NULL;
-    session->count = 0;
-    session->has_cluster = true;
-    cluster_id_to_hex(id, session->cluster_id);
-    backups_select(session->backups, id);
-    const int rc = backups_list(session->backups, &session->entries, &session->count);
+    return strcmp(session->arguments->operands[0], name) == 0;
+}
+
+/* Returns the id of the backup to fetch or to drill, or NULL. */
+static const char *wanted_backup(const struct series_session *session)
+{
+    const struct arguments *arguments = session->arguments;
+    const bool has_id =
+        arguments->operand_count > 1 && strcmp(arguments->operands[1], "latest") != 0;
+    return has_id ? arguments->operands[1] : NULL;
+}
+
+bool series_share_cluster(const struct series_info *a, const struct series_info *b)
+{
+    return memcmp(a->series.id, b->series.id, BACKUPS_SERIES_PREFIX_BYTES) == 0;
+}
+
+static int examine(struct series_session *session, struct series_info *info)
+{
+    struct backups_entry *entries;
+    size_t count;
+    backups_select(session->backups, info->series.id);
+    const int rc = backups_list(session->backups, &entries, &count);
+    if (rc != 0) {
+        return rc;
+    }
+    const char *wanted = wanted_backup(session);
+    const int64_t future_ms = clock_wall_ms(clock_system()) + BACKUPS_CLOCK_SKEW_MS;
+    info->backup_count = count;
+    for (size_t i = 0; i < count; i++) {
+        const struct backups_entry *entry = &entries[i];
+        info->oldest_ms = entries[0].unix_ms;
+        info->newest_ms = entry->unix_ms;
+        info->intact_ms =
+            entry->is_damaged || entry->unix_ms > future_ms ? info->intact_ms : entry->unix_ms;
+        info->is_encrypted = entry->is_encrypted;
+        info->is_candidate |= wanted == NULL || strcmp(entry->id, wanted) == 0;
+    }
+    const struct backups_series own = backups_series_of(session->backups, info->series.id);
+    info->has_other_key = session->config->backups.key_file[0] != '\0'
+                              ? memcmp(&own, &info->series, sizeof(own)) != 0
+                              : info->is_encrypted;
+    free(entries);
+    return 0;
+}
+
+/* With -cluster, another series may well be unreadable, as that of another user is. */
+static int examine_all(struct series_session *session)
+{
+    struct backups_series *list;
+    size_t count;
+    int rc = backups_list_series(session->backups, &list, &count);
+    if (rc != 0) {
+        return series_refuse(session, rc);
+    }
+    session->all = calloc(count + 1, sizeof(*session->all));
+    if (session->all == NULL) {
+        free(list);
+        complain("%s", error_text(ERR_NOMEM));
+        return EXIT_REFUSED;
+    }
+    for (size_t i = 0; i < count && rc == 0; i++) {
+        struct series_info *info = &session->all[session->all_count++];
+        info->series = list[i];
+        cluster_id_to_hex(list[i].id, info->id);
+        rc = examine(session, info);
+        rc = rc != ERR_CLOSED && session->arguments->cluster_id != NULL ? 0 : rc;
+    }
+    free(list);
     return rc == 0 ? 0 : series_refuse(session, rc);
 }
 
-/* Says whether the selected cluster has a backup that the command may mean. */
-static bool is_candidate(const struct series_session *session)
+static int rank_of(const struct series_info *info)
 {
-    char *const *operands = session->arguments->operands;
-    const bool has_id = strcmp(operands[0], "fetch") == 0 && strcmp(operands[1], "latest") != 0;
-    for (size_t i = 0; i < session->count; i++) {
-        if (!has_id || strcmp(session->entries[i].id, operands[1]) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return info->is_candidate ? (info->has_other_key ? 2 : 3) : info->backup_count > 0;
+}
+
+/* A configuration from before a change of the key must not restore old data unnoticed. */
+static bool is_rival(const struct series_info *info, const struct series_info *best)
+{
+    const bool is_successor =
+        info->is_encrypted && series_share_cluster(info, best) && info->intact_ms > best->newest_ms;
+    return info->is_candidate && (rank_of(info) == rank_of(best) || is_successor);
 }
 
 /* Without -cluster, only one may be a candidate. If none is, any with backups will say so. */
-static int choose_among(struct series_session *session, const struct backups_cluster *clusters,
-                        size_t count)
+static int choose_by_rank(struct series_session *session)
 {
+    const struct series_info *best = NULL;
+    for (size_t i = 0; i < session->all_count; i++) {
+        best = best == NULL || rank_of(&session->all[i]) > rank_of(best) ? &session->all[i] : best;
+    }
     struct buf found = {0};
-    size_t found_count = 0, chosen = 0;
-    int code = 0;
-    for (size_t i = 0; i < count && code == 0; i++) {
-        code = select_cluster(session, clusters[i].id);
-        chosen = found_count == 0 && session->count > 0 ? i : chosen;
-        if (code == 0 && is_candidate(session)) {
+    size_t found_count = 0;
+    for (size_t i = 0; i < session->all_count; i++) {
+        const struct series_info *info = &session->all[i];
+        if (is_rival(info, best)) {
             char time[64];
-            output_format_time((uint64_t)session->entries[session->count - 1].unix_ms, time,
-                               sizeof(time));
-            buf_printf(&found, "%s%s (newest: %s)", found_count++ > 0 ? ", " : "",
-                       session->cluster_id, time);
-            chosen = i;
+            output_format_time((uint64_t)info->newest_ms, time, sizeof(time));
+            buf_printf(&found, "%s%s (newest: %s%s)", found_count++ > 0 ? ", " : "", info->id, time,
+                       info->is_encrypted && info->has_other_key
+                           ? ", needs its key in backups.key_file"
+                           : "");
         }
     }
-    if (code == 0 && found_count > 1) {
+    if (found_count > 1) {
         complain("several clusters have backups here, and raftogramctl backup series names the "
                  "running one; choose one with -cluster: %s",
                  buf_text(&found));
-        code = EXIT_USAGE;
     }
     buf_finish(&found);
-    return code == 0 && chosen + 1 < count ? select_cluster(session, clusters[chosen].id) : code;
+    session->chosen = best;
+    return found_count > 1 ? EXIT_USAGE : 0;
+}
+
+/* A cluster's id also names its series with the configured key, unless it has one without. But the
+ * command that has ended a former series must not prune its successor when it is repeated. */
+static int choose_by_id(struct series_session *session, const uint8_t id[CLUSTER_ID_BYTES])
+{
+    const struct backups_series keyed = backups_series_of(session->backups, id);
+    for (size_t i = 0; i < session->all_count; i++) {
+        const struct series_info *info = &session->all[i];
+        if (memcmp(info->series.id, id, CLUSTER_ID_BYTES) == 0) {
+            session->chosen = info;
+            break;
+        }
+        if (memcmp(&info->series, &keyed, sizeof(keyed)) == 0 && !is_action(session, "prune")) {
+            session->chosen = info;
+        }
+    }
+    if (session->chosen == NULL) {
+        complain("the cluster %s has no backups here; run backup list without -cluster",
+                 session->arguments->cluster_id);
+        return EXIT_REFUSED;
+    }
+    return 0;
 }
 
 static int choose_cluster(struct series_session *session, const uint8_t *wanted)
 {
-    struct backups_cluster *clusters;
-    size_t count;
-    const int rc = backups_list_clusters(session->backups, &clusters, &count);
-    if (rc != 0) {
-        return series_refuse(session, rc);
+    int code = examine_all(session);
+    if (code == 0) {
+        code = wanted != NULL ? choose_by_id(session, wanted) : choose_by_rank(session);
     }
-    session->cluster_count = count;
-    bool is_there = false;
-    for (size_t i = 0; i < count && wanted != NULL; i++) {
-        is_there |= memcmp(clusters[i].id, wanted, CLUSTER_ID_BYTES) == 0;
+    if (code != 0 || session->chosen == NULL) {
+        return code;
     }
-    int code = EXIT_REFUSED;
-    if (wanted == NULL) {
-        code = choose_among(session, clusters, count);
-    } else if (is_there) {
-        code = select_cluster(session, wanted);
-    } else {
-        complain("the cluster %s has no backups here; run backup list without -cluster",
-                 session->arguments->cluster_id);
-    }
-    free(clusters);
-    return code;
+    session->has_cluster = true;
+    memcpy(session->cluster_id, session->chosen->id, sizeof(session->cluster_id));
+    backups_select(session->backups, session->chosen->series.id);
+    const int rc = backups_list_origins(session->backups, !is_action(session, "list"),
+                                        &session->entries, &session->count);
+    return rc == 0 ? 0 : series_refuse(session, rc);
 }
+
+/* ---- the latest backup ---- */
+
+const struct backups_entry *series_latest(const struct backups_entry *entries, size_t count)
+{
+    const struct backups_entry *latest = &entries[count - 1];
+    for (size_t i = count; i-- > 0;) {
+        latest = entries[i].is_head && entries[i].index > latest->index ? &entries[i] : latest;
+    }
+    return latest;
+}
+
+static void explain_head(const char *before, const struct backups_entry *head, const char *after)
+{
+    char time[64];
+    output_format_time((uint64_t)head->unix_ms, time, sizeof(time));
+    complain("%s %s (%s, host %s, log index %" PRIu64 ")%s", before, head->id, time,
+             head->host[0] != '\0' ? head->host : "unknown", head->index, after);
+}
+
+void series_explain_latest(const struct series_session *session, const struct backups_entry *latest)
+{
+    bool is_explained = false;
+    for (size_t i = 0; i < session->count; i++) {
+        const struct backups_entry *other = &session->entries[i];
+        if (!other->is_head || other == latest) {
+            continue;
+        }
+        if (!is_explained) {
+            explain_head("a cluster and its copy have both written this series; taking", latest,
+                         ", of the longest history");
+        }
+        explain_head("another history ends with", other, "; to get that one, name its id");
+        is_explained = true;
+    }
+    if (latest->is_foreign && !is_explained) {
+        complain("%s was taken by a node whose data_dir was copied or moved; if that was a "
+                 "drill, fetch the owner's newest from raftogramctl backup list",
+                 latest->id);
+    }
+    for (size_t i = 0; i < session->all_count; i++) {
+        const struct series_info *info = &session->all[i];
+        if (info->has_other_key && info->intact_ms > session->chosen->newest_ms) {
+            complain("the series %s has later backups, but %s", info->id,
+                     info->is_encrypted ? "needs its own key" : "is not encrypted");
+        }
+    }
+}
+
+/* ---- the session ---- */
 
 /* A node that runs in place has paths relative to the folder of its configuration. */
 static void look_beside(const char *config_path, char path[CONFIG_PATH_BYTES_MAX + 1])
@@ -152,6 +283,7 @@ static int open_session(struct series_session *session)
     }
     struct config_backups *config = &session->config->backups;
     look_beside(path, config->dir);
+    look_beside(path, config->key_file);
     look_beside(path, config->s3.credentials_file);
     look_beside(path, config->s3.ca_file);
     node_user_join_group(session->config->cluster.data_dir);
@@ -170,6 +302,7 @@ int series_run(const struct arguments *arguments, const char *what,
     progress_end(&session.progress);
     code = code == 0 ? run(&session) : code;
     free(session.entries);
+    free(session.all);
     backups_close(session.backups);
     config_destroy(session.config);
     return code;

@@ -12,6 +12,7 @@
 #include "s3/s3.h"
 
 #define BACKUPS_FORMAT_VERSION 1
+#define BACKUPS_FORMAT_ENCRYPTED 2
 #define BACKUPS_ID_BYTES 18 /* "00000042-9f3c01ab", with its NUL */
 #define BACKUPS_ERROR_BYTES 1024
 #define BACKUPS_CLUSTERS_MAX 1000
@@ -19,6 +20,9 @@
 #define BACKUPS_CHUNKS_MAX (12u << 20) /* of one backup, so that its index fits a buffer */
 #define BACKUPS_CONTENT_BYTES_MAX (UINT64_C(16) << 40) /* so that a backup file can hold it */
 #define BACKUPS_NOTE_BYTES_MAX 4092
+#define BACKUPS_HOST_BYTES 65       /* with its NUL */
+#define BACKUPS_SLICES 32           /* of a verification */
+#define BACKUPS_CLOCK_SKEW_MS 60000 /* a date that is further ahead is wrong */
 
 struct backups;
 
@@ -33,21 +37,29 @@ struct backups_watch {
     void *context;
 };
 
-/* Reads the credentials, but does not touch the destination. Copies both arguments; `watch` may be
- * NULL. Errors: ERR_INVALID (there is no destination), those of s3_secrets_read(). */
+/* Reads the credentials and the key, but does not touch the destination. Copies both arguments;
+ * `watch` may be NULL. Errors: ERR_INVALID (there is no destination), those of s3_secrets_read()
+ * and age_read_identity(). */
 int backups_open(const struct config_backups *config, const struct backups_watch *watch,
                  struct backups **out, char *error, size_t error_size);
 /* Accepts NULL. */
 void backups_close(struct backups *backups);
 const char *backups_error(const struct backups *backups);
 
-struct backups_cluster {
+/* Names a folder of the destination. Without a key, it is the cluster's id. With one, the second
+ * half of that is replaced by a MAC of the first. */
+struct backups_series {
     uint8_t id[CLUSTER_ID_BYTES];
 };
-/* Finds the clusters that have a folder in the destination. The caller frees `*out`. */
-int backups_list_clusters(struct backups *backups, struct backups_cluster **out, size_t *count);
-/* Chooses the cluster for the functions below. backups_take() chooses that of its store. */
-void backups_select(struct backups *backups, const uint8_t cluster_id[CLUSTER_ID_BYTES]);
+#define BACKUPS_SERIES_PREFIX_BYTES (CLUSTER_ID_BYTES / 2)
+struct backups_series backups_series_of(const struct backups *backups,
+                                        const uint8_t cluster_id[CLUSTER_ID_BYTES]);
+/* The caller frees `*out`. */
+int backups_list_series(struct backups *backups, struct backups_series **out, size_t *count);
+/* Chooses the series for the functions below. backups_take() chooses that of its store. One of
+ * another key can only be listed and removed. With a key, an unencrypted one can also be pruned.
+ * All else fails with ERR_ACCESS. */
+void backups_select(struct backups *backups, const uint8_t series_id[CLUSTER_ID_BYTES]);
 
 struct backups_entry {
     char id[BACKUPS_ID_BYTES];
@@ -56,12 +68,37 @@ struct backups_entry {
     uint64_t state_hash;
     bool is_damaged; /* as the last verification found it */
     bool is_foreign; /* see backups_source */
-    /* Only from backups_list(). Only a later backup frees what an unfinished run has left. */
-    bool is_last_run;
+    /* The rest is set only in lists. */
+    bool is_unrepaired; /* it is damaged, and backups_repair() could not change that */
+    bool is_encrypted;
+    bool has_leftovers; /* of a run after the newest backup, which only a later one frees */
+    uint64_t history;   /* the same for backups that continue each other */
+    bool is_head;       /* the newest of its history */
+    char host[BACKUPS_HOST_BYTES]; /* these two: printable; empty unless the origin was read */
+    char parent[BACKUPS_ID_BYTES];
 };
 /* Lists the complete backups in the order in which they were taken. The caller frees `*out`.
  * Errors, here and below: ERR_VERSION, ERR_FULL, the destination's, the watch's. */
 int backups_list(struct backups *backups, struct backups_entry **out, size_t *count);
+
+/* The same, and reads the origin of each backup, or only of the heads if there are several. */
+int backups_list_origins(struct backups *backups, bool only_heads, struct backups_entry **out,
+                         size_t *count);
+/* Gives a number that is the same for a cluster and those restored from it. Errors: ERR_NOT_FOUND
+ * (no index can be read). */
+int backups_read_lineage(struct backups *backups, uint64_t *out);
+
+/* What a node knows of its own history. May be zeroed. */
+struct backups_author {
+    uint64_t node; /* a hash of its id */
+    char host[BACKUPS_HOST_BYTES];
+    bool is_only_voter;
+    char last_id[BACKUPS_ID_BYTES]; /* these two: of the result of its last backups_take() */
+    uint64_t last_index;
+    uint64_t tag; /* marks its runs since then, whose results it may have missed */
+    char seen_id[BACKUPS_ID_BYTES]; /* the newest backup before it caught up with its cluster */
+    bool ends_histories;            /* all earlier backups become part of its own */
+};
 
 struct backups_source {
     /* An LMDB store, live or a copy. One read transaction stays open while its rows are sent. */
@@ -70,6 +107,7 @@ struct backups_source {
     const char *scratch_dir; /* for an unnamed file, in which client ids are sorted */
     struct s3 *files;        /* the client of files.s3, or NULL */
     bool is_foreign;         /* of a node that does not own the series: it displaces no backup */
+    struct backups_author author;
 };
 struct backups_taken {
     bool is_unchanged; /* nothing was stored: `backup` is the newest, and has this state */
@@ -88,6 +126,9 @@ struct backups_keep {
     uint64_t daily;
     uint64_t weekly;
     int64_t before_ms; /* earlier backups go, whatever the rest says; 0: none */
+    int64_t now_ms;    /* with before_ms: tells wrong dates, which count as earlier; 0: unknown */
+    /* Only the history whose head this is loses backups. NULL: each does. */
+    const char *own_id;
 };
 struct backups_pruned {
     uint64_t removed_count;
@@ -96,19 +137,33 @@ struct backups_pruned {
     bool is_deferred; /* nothing was freed: a running backup may need it */
 };
 /* Removes the backups that `keep` does not name, and frees what no other needs. The newest backup
- * always stays, and so does the newest that is not damaged. Reads no clock. */
+ * of each history always stays, and so does its newest that is not damaged. Reads no clock. */
 int backups_prune(struct backups *backups, const struct backups_keep *keep,
                   struct backups_pruned *out);
 
+/* Removes the whole series. Needs no key. No cluster may be using it. */
+int backups_remove_series(struct backups *backups, struct backups_pruned *out);
+
 struct backups_verified {
     uint64_t backup_count;
-    uint64_t damaged_count;
+    uint64_t damaged_count; /* of those */
+    uint64_t spared_count;  /* damaged objects that have an intact copy */
     uint64_t read_bytes;
 };
-/* Reads every chunk of every backup once, and marks the damaged backups in the destination.
- * `report` gets a line for each finding. Damage is no error. */
-int backups_verify(struct backups *backups, void (*report)(void *context, const char *line),
-                   void *context, struct backups_verified *out);
+/* Gets a line for each finding. */
+typedef void (*backups_report_fn)(void *context, const char *line);
+/* Reads every object once, rewrites a damaged one if the destination has a copy, and marks exactly
+ * the damaged backups. Damage is no error, and neither is a destination that cannot be written. */
+int backups_verify(struct backups *backups, backups_report_fn report, void *context,
+                   struct backups_verified *out);
+/* The same for `count` of the BACKUPS_SLICES, from `first` on. An object stays in its slice.
+ * Removes no mark, and must be able to write. */
+int backups_verify_slices(struct backups *backups, unsigned first, unsigned count,
+                          backups_report_fn report, void *context, struct backups_verified *out);
+/* Follows a backups_take(), which rewrites what the marked backups share with the live data.
+ * Verifies all, and sets `is_unrepaired` where a mark has to stay. */
+int backups_repair(struct backups *backups, backups_report_fn report, void *context,
+                   struct backups_verified *out);
 
 /* Notes are small objects beside a cluster's backups, which the functions above ignore. A name has
  * up to 64 letters, digits, '-' and '_'. Each is replaced whole. `out` is reset first.

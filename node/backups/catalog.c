@@ -1,4 +1,4 @@
-/* The names in the catalog, and the list of backups. */
+/* The names in the catalog. */
 #include "backups/catalog.h"
 
 #include "base/array.h"
@@ -10,8 +10,13 @@
 
 #define FOLDER "catalog"
 #define LISTINGS_MAX 16
-#define COPY "copy"
-#define NAMES_MAX ((size_t)BACKUPS_CATALOG_MAX * RUN_PARTS * RUN_OBJECTS_MAX)
+#define COPY "-copy"
+#define NAMES_MAX ((size_t)BACKUPS_CATALOG_MAX * RUN_PARTS * RUN_TWINS)
+
+static const char *const part_names[RUN_PARTS] = {
+    [RUN_CLAIM] = "claim-", [RUN_INDEX] = "index",     [RUN_ORIGIN] = "origin-",
+    [RUN_DONE] = "done-",   [RUN_DAMAGED] = "damaged", [RUN_UNREPAIRED] = "unrepaired",
+};
 
 /* Takes exactly `digits` hexadecimal digits and, unless the text ends, a dash. */
 static bool take_number(const char **text, size_t digits, uint64_t *out)
@@ -51,10 +56,25 @@ bool run_read_id(const char *text, uint64_t *out)
     return take_id(&text, out);
 }
 
+uint64_t run_id_of(const char *text)
+{
+    uint64_t id = 0;
+    return take_id(&text, &id) ? id : 0;
+}
+
 void run_write_id(uint64_t id, char out[BACKUPS_ID_BYTES])
 {
     (void)snprintf(out, BACKUPS_ID_BYTES, "%08" PRIx32 "-%08" PRIx32, (uint32_t)(id >> 32),
                    (uint32_t)id);
+}
+
+uint64_t run_bytes(const struct run *run)
+{
+    uint64_t bytes = 0;
+    for (size_t part = 0; part < RUN_PARTS; part++) {
+        bytes += (uint64_t)run->sizes[part][0] + run->sizes[part][1];
+    }
+    return bytes;
 }
 
 struct backups_entry run_describe(const struct run *run)
@@ -63,39 +83,42 @@ struct backups_entry run_describe(const struct run *run)
                                   .index = run->log_index,
                                   .state_hash = run->state_hash,
                                   .is_damaged = run->has[RUN_DAMAGED],
-                                  .is_foreign = run->is_foreign != 0};
+                                  .is_foreign = run->is_foreign != 0,
+                                  .is_unrepaired =
+                                      run->has[RUN_DAMAGED] && run->has[RUN_UNREPAIRED],
+                                  .is_encrypted = run->is_encrypted,
+                                  .history = run->history,
+                                  .is_head = run->is_head};
     run_write_id(run->id, entry.id);
     return entry;
 }
 
 void run_write_key(const struct backups *backups, const struct run *run, enum run_part part,
-                   char out[KEY_BYTES])
+                   size_t twin, char out[KEY_BYTES])
 {
-    char name[KEY_BYTES], id[BACKUPS_ID_BYTES];
-    run_write_id(run->id, id);
-    const size_t at = (size_t)snprintf(name, sizeof(name), "v%d-%s-", BACKUPS_FORMAT_VERSION, id);
+    char name[KEY_BYTES], details[64] = "", id[BACKUPS_ID_BYTES], other[BACKUPS_ID_BYTES];
     if (part == RUN_CLAIM) {
-        run_write_id(run->base, id);
-        (void)snprintf(name + at, sizeof(name) - at, "claim-%s", id);
+        run_write_id(run->base, details);
+    } else if (part == RUN_ORIGIN) {
+        run_write_id(run->label, id);
+        run_write_id(run->epoch, other);
+        (void)snprintf(details, sizeof(details), "%s-%s", id, other);
     } else if (part == RUN_DONE) {
-        (void)snprintf(name + at, sizeof(name) - at,
-                       "done-%012" PRIx64 "-%016" PRIx64 "-%016" PRIx64 "-%" PRIx64, run->unix_ms,
-                       run->log_index, run->state_hash, run->is_foreign);
-    } else {
-        (void)snprintf(name + at, sizeof(name) - at, part == RUN_INDEX ? "index" : "damaged");
+        (void)snprintf(details, sizeof(details), "%012" PRIx64 "-%016" PRIx64 "-%016" PRIx64 "-%x",
+                       run->unix_ms, run->log_index, run->state_hash, (unsigned)run->is_foreign);
     }
+    run_write_id(run->id, id);
+    (void)snprintf(name, sizeof(name), "v%d-%s-%.16s%s%s",
+                   run->is_encrypted ? BACKUPS_FORMAT_ENCRYPTED : BACKUPS_FORMAT_VERSION, id,
+                   part_names[part], details, twin == 0 ? "" : COPY);
     series_write_key(backups, FOLDER, name, out);
 }
 
 void run_add_keys(const struct backups *backups, const struct run *run, enum run_part part,
                   struct batch *batch)
 {
-    run_write_key(backups, run, part, batch_add(batch)->key);
-    if (part == RUN_CLAIM || part == RUN_DONE) {
-        char *key = batch_add(batch)->key;
-        run_write_key(backups, run, part, key);
-        const size_t size = strlen(key);
-        (void)snprintf(key + size, KEY_BYTES - size, "-" COPY);
+    for (size_t twin = 0; twin < (part <= RUN_DONE ? RUN_TWINS : 1); twin++) {
+        run_write_key(backups, run, part, twin, batch_add(batch)->key);
     }
 }
 
@@ -121,29 +144,39 @@ struct reading {
     uint64_t digest; /* of the names, in any order */
 };
 
-/* Makes a run of one part. */
+static bool take_details(const char **text, enum run_part part, struct run *run)
+{
+    switch (part) {
+    case RUN_CLAIM:
+        return take_id(text, &run->base);
+    case RUN_ORIGIN:
+        return take_id(text, &run->label) && take_id(text, &run->epoch) && run->epoch <= run->id;
+    case RUN_DONE:
+        return take_number(text, 12, &run->unix_ms) && take_number(text, 16, &run->log_index) &&
+               take_number(text, 16, &run->state_hash) && take_number(text, 1, &run->is_foreign);
+    default:
+        return true;
+    }
+}
+
+/* Makes a run of one object. */
 static bool parse_name(const char *text, uint64_t size, struct run *run)
 {
     if (!take_id(&text, &run->id) || run->id == 0) {
         return false;
     }
-    bool is_valid = true;
-    if (take_word(&text, "claim-")) {
-        is_valid = run->has[RUN_CLAIM] = take_id(&text, &run->base);
-    } else if (take_word(&text, "done-")) {
-        is_valid = run->has[RUN_DONE] =
-            take_number(&text, 12, &run->unix_ms) && take_number(&text, 16, &run->log_index) &&
-            take_number(&text, 16, &run->state_hash) && take_number(&text, 1, &run->is_foreign);
-    } else if (take_word(&text, "index")) {
-        run->has[RUN_INDEX] = true;
-        run->index_bytes = size;
-    } else {
-        is_valid = run->has[RUN_DAMAGED] = take_word(&text, "damaged");
+    size_t part = 0;
+    while (part < RUN_PARTS && !take_word(&text, part_names[part])) {
+        part++;
     }
-    if (run->has[RUN_CLAIM] || run->has[RUN_DONE]) {
-        (void)take_word(&text, COPY);
+    if (part == RUN_PARTS || !take_details(&text, part, run)) {
+        return false;
     }
-    return is_valid && text[0] == '\0';
+    text -= text[-1] == '-' ? 1 : 0; /* a number takes the dash after it */
+    const size_t twin = part <= RUN_DONE && take_word(&text, COPY) ? 1 : 0;
+    run->has[part] = run->has_twin[part][twin] = true;
+    run->sizes[part][twin] = size < UINT32_MAX ? (uint32_t)size : UINT32_MAX;
+    return text[0] == '\0';
 }
 
 static int add_name(void *context, const char *name, uint64_t size)
@@ -156,15 +189,15 @@ static int add_name(void *context, const char *name, uint64_t size)
     if (version == 0 || rest[0] != '-') {
         return 0;
     }
-    if (version != BACKUPS_FORMAT_VERSION) {
+    if (version > BACKUPS_FORMAT_ENCRYPTED) {
         return errand_fail(&backups->errand, ERR_VERSION,
                            "%s%s has backups of format %lu, and this program knows format %d; "
                            "use a newer version",
                            backups->destination->shown, backups->cluster, version,
-                           BACKUPS_FORMAT_VERSION);
+                           BACKUPS_FORMAT_ENCRYPTED);
     }
-    struct run run = {0};
-    if (!parse_name(rest + 1, size, &run)) {
+    struct run run = {.is_encrypted = version == BACKUPS_FORMAT_ENCRYPTED};
+    if ((backups->key != NULL && !run.is_encrypted) || !parse_name(rest + 1, size, &run)) {
         return 0;
     }
     reading->digest += checksum64(name, strlen(name));
@@ -199,15 +232,39 @@ static void merge_parts(struct catalog *catalog)
         }
         for (size_t k = 0; k < RUN_PARTS; k++) {
             run->has[k] |= part->has[k];
+            for (size_t twin = 0; twin < RUN_TWINS; twin++) {
+                run->has_twin[k][twin] |= part->has_twin[k][twin];
+                run->sizes[k][twin] |= part->sizes[k][twin];
+            }
         }
         run->base |= part->base;
-        run->index_bytes |= part->index_bytes;
+        run->label |= part->label;
+        run->epoch |= part->epoch;
         run->unix_ms |= part->unix_ms;
         run->log_index |= part->log_index;
         run->state_hash |= part->state_hash;
         run->is_foreign |= part->is_foreign;
     }
     catalog->count = (size_t)(run - catalog->runs) + 1;
+}
+
+static void find_histories(struct catalog *catalog)
+{
+    struct run *runs = catalog->runs;
+    catalog->epoch = 0;
+    catalog->history_count = 0;
+    for (size_t i = catalog->count; i-- > 0;) {
+        if (!run_is_backup(&runs[i])) {
+            continue;
+        }
+        catalog->epoch = runs[i].epoch > catalog->epoch ? runs[i].epoch : catalog->epoch;
+        runs[i].history = runs[i].id < catalog->epoch ? 0 : runs[i].label;
+        runs[i].is_head = true;
+        for (size_t k = i + 1; k < catalog->count && runs[i].is_head; k++) {
+            runs[i].is_head = !run_is_backup(&runs[k]) || runs[k].history != runs[i].history;
+        }
+        catalog->history_count += runs[i].is_head;
+    }
 }
 
 /* A listing is not atomic, but two in a row that agree show one state. */
@@ -223,6 +280,7 @@ int catalog_read(struct backups *backups, struct catalog *catalog)
         }
         if (i > 0 && reading.digest == before) {
             merge_parts(catalog);
+            find_histories(catalog);
             return 0;
         }
         before = reading.digest;
@@ -263,26 +321,4 @@ int run_find_unlisted(struct backups *backups, const struct run *run, bool *is_u
     *is_unlisted = found == NULL || !run_is_backup(found);
     catalog_finish(&now);
     return rc;
-}
-
-int backups_list(struct backups *backups, struct backups_entry **out, size_t *count)
-{
-    series_begin(backups);
-    struct catalog catalog = {0};
-    int rc = catalog_read(backups, &catalog);
-    struct backups_entry *entries = rc == 0 ? calloc(catalog.count + 1, sizeof(*entries)) : NULL;
-    if (entries != NULL) {
-        *out = entries;
-        *count = 0;
-        for (size_t i = 0; i < catalog.count; i++) {
-            if (run_is_backup(&catalog.runs[i])) {
-                entries[*count] = run_describe(&catalog.runs[i]);
-                entries[(*count)++].is_last_run = i + 1 == catalog.count;
-            }
-        }
-    } else if (rc == 0) {
-        rc = ERR_NOMEM;
-    }
-    catalog_finish(&catalog);
-    return series_end(backups, rc);
 }

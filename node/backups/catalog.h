@@ -5,23 +5,43 @@
 #include "backups/series.h"
 
 /* The objects of a run, in the order in which they are written. */
-enum run_part { RUN_CLAIM, RUN_INDEX, RUN_DONE, RUN_DAMAGED, RUN_PARTS };
+enum run_part {
+    RUN_CLAIM,
+    RUN_INDEX,
+    RUN_ORIGIN,
+    RUN_DONE,
+    RUN_DAMAGED,
+    RUN_UNREPAIRED,
+    RUN_PARTS
+};
+
+/* The parts up to RUN_DONE are stored twice, and either object counts. So the loss of one object
+ * costs no backup. */
+#define RUN_TWINS 2
 
 struct run {
     uint64_t id; /* a serial number, and 32 random bits below it */
+    bool is_encrypted;
     bool has[RUN_PARTS];
-    uint64_t base;        /* of the claim: the newest backup at its start; 0: none */
-    uint64_t index_bytes; /* of the index */
-    uint64_t unix_ms;     /* these four: of RUN_DONE */
+    bool has_twin[RUN_PARTS][RUN_TWINS];
+    uint32_t sizes[RUN_PARTS][RUN_TWINS];
+    uint64_t base;    /* of the claim: the newest backup at its start; 0: none */
+    uint64_t label;   /* of the origin: the run that began its history; 0: the first history */
+    uint64_t epoch;   /* of the origin: the labels of runs before this one are void */
+    uint64_t unix_ms; /* these four: of RUN_DONE */
     uint64_t log_index;
-    uint64_t state_hash;
+    uint64_t state_hash; /* 0 if it is encrypted */
     uint64_t is_foreign;
+    uint64_t history; /* its label, or 0 if that is void */
+    bool is_head;     /* the newest backup of that history */
 };
 
 struct catalog {
     struct run *runs; /* ascending */
     size_t count;
     size_t capacity;
+    uint64_t epoch; /* the highest of its backups */
+    size_t history_count;
 };
 
 /* Removing a claim unlists a backup, even one that is finished later. */
@@ -30,15 +50,16 @@ static inline bool run_is_backup(const struct run *run)
     return run->has[RUN_CLAIM] && run->has[RUN_DONE];
 }
 
+/* Of its objects in the catalog. */
+uint64_t run_bytes(const struct run *run);
 void run_write_id(uint64_t id, char out[BACKUPS_ID_BYTES]);
 /* Reads the id at the beginning of `text`. */
 bool run_read_id(const char *text, uint64_t *out);
+/* Returns 0 if it is none. */
+uint64_t run_id_of(const char *text);
 struct backups_entry run_describe(const struct run *run);
 void run_write_key(const struct backups *backups, const struct run *run, enum run_part part,
-                   char out[KEY_BYTES]);
-/* A claim and a `done` are stored twice, and either object counts. So the loss of one object
- * unlists no backup. */
-#define RUN_OBJECTS_MAX 2 /* of a part */
+                   size_t twin, char out[KEY_BYTES]);
 /* Adds the keys of a part's objects to a batch that has room for them. */
 void run_add_keys(const struct backups *backups, const struct run *run, enum run_part part,
                   struct batch *batch);

@@ -4,7 +4,6 @@
 #include "backups/catalog.h"
 #include "base/array.h"
 #include "base/hex.h"
-#include "base/sha256.h"
 #include "store/fields.h"
 
 #include <zstd.h>
@@ -90,7 +89,8 @@ void chunk_write_key(const struct backups *backups, const struct chunk *chunk, c
 
 static int add_name(void *context, const char *name, uint64_t size)
 {
-    struct chunk chunk = {.stored_size = size < UINT32_MAX ? (uint32_t)size : UINT32_MAX};
+    struct chunk chunk = {.size = CHUNK_SIZE_UNKNOWN,
+                          .stored_size = size < UINT32_MAX ? (uint32_t)size : UINT32_MAX};
     return strlen(name) > BACKUPS_ID_BYTES && run_read_id(name, &chunk.run) &&
                    hex_read(name + BACKUPS_ID_BYTES, CHUNK_HASH_BYTES, chunk.hash)
                ? chunks_add(context, &chunk)
@@ -106,20 +106,31 @@ int chunks_list(struct backups *backups, struct chunks *out)
 
 /* ---- reading ---- */
 
-int chunk_open(const struct chunk *chunk, struct bytes stored, struct buf *out)
+int chunk_open(const struct series_key *key, const struct chunk *chunk, struct buf *stored,
+               struct buf *out)
 {
     buf_reset(out);
-    uint8_t *contents = buf_extend(out, (size_t)chunk->size + 1);
+    const int rc = key_decrypt(key, stored);
+    if (rc != 0) {
+        return rc;
+    }
+    const uint64_t expected = chunk->size != CHUNK_SIZE_UNKNOWN
+                                  ? chunk->size
+                                  : ZSTD_getFrameContentSize(stored->data, stored->size);
+    if (expected > CHUNK_BYTES_MAX) {
+        return ERR_CORRUPT;
+    }
+    uint8_t *contents = buf_extend(out, expected + 1);
     if (contents == NULL) {
         return ERR_NOMEM;
     }
-    buf_cut(out, chunk->size);
-    const size_t size = ZSTD_decompress(contents, chunk->size, stored.data, stored.size);
-    if (size != chunk->size) {
+    buf_cut(out, expected);
+    const size_t size = ZSTD_decompress(contents, expected, stored->data, stored->size);
+    if (size != expected) {
         return ZSTD_getErrorCode(size) == ZSTD_error_memory_allocation ? ERR_NOMEM : ERR_CORRUPT;
     }
     uint8_t hash[CHUNK_HASH_BYTES];
-    sha256(buf_bytes(out), hash);
+    key_digest(key, KEY_FOR_CHUNKS, (struct bytes){0}, buf_bytes(out), hash);
     return memcmp(hash, chunk->hash, sizeof(hash)) == 0 ? 0 : ERR_CORRUPT;
 }
 
@@ -138,10 +149,10 @@ static int read_batch(struct reader *reader)
     struct batch *batch = &reader->batch;
     int rc = batch->count > 0 ? destination->ops->get(destination, batch) : 0;
     for (size_t i = 0; i < batch->count && rc == 0; i++) {
-        const struct transfer *item = &batch->items[i];
-        const int result =
-            item->rc == 0 ? chunk_open(reader->wanted[i], buf_bytes(&item->data), &reader->contents)
-                          : item->rc;
+        struct transfer *item = &batch->items[i];
+        const int result = item->rc == 0 ? chunk_open(reader->backups->key, reader->wanted[i],
+                                                      &item->data, &reader->contents)
+                                         : item->rc;
         rc = result == ERR_NOMEM ? result
                                  : reader->each(reader->context, reader->wanted[i], result,
                                                 buf_bytes(&reader->contents));

@@ -1,4 +1,5 @@
-/* Chunks: each is a zstd frame, named by the run that wrote it and the SHA-256 of its contents. */
+/* Chunks: each is a zstd frame, named by the run that wrote it and the digest of its contents. With
+ * a key, the frame is encrypted. */
 #ifndef RAFTOGRAM_BACKUPS_CHUNKS_H
 #define RAFTOGRAM_BACKUPS_CHUNKS_H
 
@@ -7,6 +8,7 @@
 
 #define CHUNK_HASH_BYTES 32
 #define CHUNK_BYTES_MAX (8u << 20) /* before and after compression */
+#define CHUNK_SIZE_UNKNOWN UINT32_MAX
 #define CHUNKS_STORED_MAX (4 * (size_t)BACKUPS_CHUNKS_MAX)
 
 struct chunk {
@@ -15,7 +17,7 @@ struct chunk {
     /* What a later run finds it by: the hash of rows, or an object's name and the piece's number.
      */
     uint8_t source[CHUNK_HASH_BYTES];
-    uint32_t size;
+    uint32_t size; /* CHUNK_SIZE_UNKNOWN in a listing */
     uint32_t stored_size;
     bool is_piece;  /* of an object in files.s3; else it has rows */
     bool is_marked; /* for the owner of the list */
@@ -40,9 +42,10 @@ struct chunk *chunks_find(const struct chunks *chunks, const struct chunk *wante
 int chunks_list(struct backups *backups, struct chunks *out);
 
 void chunk_write_key(const struct backups *backups, const struct chunk *chunk, char out[KEY_BYTES]);
-/* Decompresses into `out`, never beyond the chunk's size, and compares the hash.
- * Errors: ERR_CORRUPT, ERR_NOMEM. */
-int chunk_open(const struct chunk *chunk, struct bytes stored, struct buf *out);
+/* Decrypts `stored` in place, decompresses it into `out`, never beyond the chunk's size, and
+ * compares the hash. Errors: ERR_CORRUPT, ERR_NOMEM. */
+int chunk_open(const struct series_key *key, const struct chunk *chunk, struct buf *stored,
+               struct buf *out);
 
 /* `rc` is 0, ERR_NOT_FOUND or ERR_CORRUPT. Returns 0 to go on. */
 typedef int (*chunk_fn)(void *context, struct chunk *chunk, int rc, struct bytes contents);

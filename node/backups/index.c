@@ -1,10 +1,8 @@
-/* The encoding of an index. Integers are little-endian, and a SHA-256 ends it. */
+/* The encoding of an index. Integers are little-endian. */
 #include "backups/index.h"
 
 #include "base/bytes_reader.h"
-#include "base/check.h"
 #include "base/errors.h"
-#include "base/sha256.h"
 
 #include <assert.h>
 #include <stddef.h>
@@ -49,24 +47,12 @@ void index_encode(const struct index *index, struct buf *out)
         buf_append(out, chunk->hash, sizeof(chunk->hash));
         buf_append(out, chunk->source, chunk->is_piece ? sizeof(chunk->source) : 0);
     }
-    uint8_t hash[CHUNK_HASH_BYTES];
-    sha256(buf_bytes(out), hash);
-    buf_append(out, hash, sizeof(hash));
-}
-
-/* Leaves `out` alone on failure, which the reader keeps. */
-static void take(struct bytes_reader *reader, void *out, size_t size)
-{
-    const uint8_t *data = bytes_reader_take(reader, size);
-    if (data != NULL) {
-        memcpy(out, data, size);
-    }
 }
 
 static bool take_flag(struct bytes_reader *reader)
 {
     uint8_t byte = 0;
-    take(reader, &byte, sizeof(byte));
+    part_take(reader, &byte, sizeof(byte));
     reader->failed |= byte > 1;
     return byte == 1;
 }
@@ -75,17 +61,17 @@ static int take_head(struct bytes_reader *reader, struct index *index)
 {
     struct store_meta *meta = &index->head.meta;
     for (size_t i = 0; i < NUMBERS; i++) {
-        take(reader, (uint8_t *)index + number_offsets[i], sizeof(uint64_t));
+        part_take(reader, (uint8_t *)index + number_offsets[i], sizeof(uint64_t));
     }
-    take(reader, meta->cluster_id, sizeof(meta->cluster_id));
-    take(reader, &meta->secret, sizeof(meta->secret));
-    take(reader, &meta->command_format, sizeof(meta->command_format));
+    part_take(reader, meta->cluster_id, sizeof(meta->cluster_id));
+    part_take(reader, &meta->secret, sizeof(meta->secret));
+    part_take(reader, &meta->command_format, sizeof(meta->command_format));
     index->head.has_all_ids = take_flag(reader);
-    take(reader, &meta->config_size, sizeof(meta->config_size));
+    part_take(reader, &meta->config_size, sizeof(meta->config_size));
     reader->failed |= meta->config_size > STORE_CONFIG_BYTES_MAX;
-    take(reader, meta->config, meta->config_size);
+    part_take(reader, meta->config, meta->config_size);
     uint32_t size = 0;
-    take(reader, &size, sizeof(size));
+    part_take(reader, &size, sizeof(size));
     const uint8_t *rows = size <= INDEX_ROWS_BYTES_MAX ? bytes_reader_take(reader, size) : NULL;
     if (rows == NULL) {
         return ERR_CORRUPT;
@@ -100,12 +86,12 @@ static int take_chunks(struct bytes_reader *reader, struct index *index)
     int rc = 0;
     for (bool has_pieces = false; rc == 0 && bytes_reader_left(reader) > 0;) {
         struct chunk chunk = {.is_piece = take_flag(reader)};
-        take(reader, &chunk.run, sizeof(chunk.run));
-        take(reader, &chunk.size, sizeof(chunk.size));
-        take(reader, &chunk.stored_size, sizeof(chunk.stored_size));
-        take(reader, chunk.hash, sizeof(chunk.hash));
+        part_take(reader, &chunk.run, sizeof(chunk.run));
+        part_take(reader, &chunk.size, sizeof(chunk.size));
+        part_take(reader, &chunk.stored_size, sizeof(chunk.stored_size));
+        part_take(reader, chunk.hash, sizeof(chunk.hash));
         memcpy(chunk.source, chunk.hash, sizeof(chunk.source));
-        take(reader, chunk.source, chunk.is_piece ? sizeof(chunk.source) : 0);
+        part_take(reader, chunk.source, chunk.is_piece ? sizeof(chunk.source) : 0);
         total += chunk.size;
         if (reader->failed || chunk.size > CHUNK_BYTES_MAX || total > BACKUPS_CONTENT_BYTES_MAX ||
             index->chunks.count == BACKUPS_CHUNKS_MAX || (has_pieces && !chunk.is_piece)) {
@@ -119,39 +105,25 @@ static int take_chunks(struct bytes_reader *reader, struct index *index)
 
 int index_decode(struct bytes data, struct index *out)
 {
-    uint8_t hash[CHUNK_HASH_BYTES];
-    if (data.size < sizeof(uint32_t) + sizeof(hash)) {
-        return ERR_CORRUPT;
-    }
-    CHECK(data.data != NULL);
-    data.size -= sizeof(hash);
-    sha256(data, hash);
-    if (memcmp(hash, (const uint8_t *)data.data + data.size, sizeof(hash)) != 0) {
-        return ERR_CORRUPT;
-    }
     struct bytes_reader reader = bytes_reader_of(data);
     uint32_t version = 0;
-    take(&reader, &version, sizeof(version));
+    part_take(&reader, &version, sizeof(version));
     const int rc = version == BACKUPS_FORMAT_VERSION ? take_head(&reader, out) : ERR_VERSION;
     return rc == 0 ? take_chunks(&reader, out) : rc;
 }
 
 int index_read(struct backups *backups, const struct run *run, struct index *out)
 {
-    if (run->index_bytes == 0 || run->index_bytes > INDEX_BYTES_MAX) {
-        return ERR_CORRUPT;
-    }
-    char key[KEY_BYTES];
     struct buf data = {0};
-    run_write_key(backups, run, RUN_INDEX, key);
-    int rc = series_get(backups, key, run->index_bytes, &data);
+    int rc = part_read(backups, run, RUN_INDEX, &data);
     rc = rc == 0 ? index_decode(buf_bytes(&data), out) : rc;
     buf_finish(&data);
     if (rc == ERR_VERSION) {
-        return errand_fail(&backups->errand, rc, "%s%s has a newer format; use a newer version",
-                           backups->destination->shown, key);
+        return errand_fail(&backups->errand, rc,
+                           "backup %s has a newer format; use a newer version",
+                           run_describe(run).id);
     }
-    return rc == ERR_NOT_FOUND || (rc == 0 && out->run != run->id) ? ERR_CORRUPT : rc;
+    return rc == 0 && out->run != run->id ? ERR_CORRUPT : rc;
 }
 
 void index_finish(struct index *index)

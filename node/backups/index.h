@@ -2,11 +2,10 @@
 #ifndef RAFTOGRAM_BACKUPS_INDEX_H
 #define RAFTOGRAM_BACKUPS_INDEX_H
 
-#include "backups/catalog.h"
 #include "backups/chunks.h"
+#include "backups/parts.h"
 
 #define INDEX_ROWS_BYTES_MAX (64u << 10)
-#define INDEX_BYTES_MAX ((uint64_t)BACKUPS_CHUNKS_MAX * 81 + (1u << 20))
 
 struct index {
     uint64_t run;

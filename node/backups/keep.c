@@ -8,6 +8,7 @@
 /* The backups that the rules are applied to. */
 struct view {
     const struct catalog *catalog;
+    uint64_t history;
     bool only_intact;
     bool only_own;
 };
@@ -21,7 +22,8 @@ struct rule {
 static bool view_has(const struct view *view, size_t place)
 {
     const struct run *run = &view->catalog->runs[place];
-    return run_is_backup(run) && !(view->only_intact && run->has[RUN_DAMAGED]) &&
+    return run_is_backup(run) && run->history == view->history &&
+           !(view->only_intact && run->has[RUN_DAMAGED]) &&
            !(view->only_own && run->is_foreign != 0);
 }
 
@@ -42,7 +44,27 @@ static bool rule_keeps(struct rule *rule, const struct view *view, size_t place)
     return is_kept;
 }
 
-static void apply_rules(const struct view *view, const struct backups_keep *keep, bool *is_kept)
+/* Finds the first backup that was certainly taken at `before_ms` or later. A date is no proof of
+ * that if it is in the future, or after that of a later backup. */
+static size_t find_first_allowed(const struct view *view, const struct backups_keep *keep)
+{
+    if (keep->before_ms == 0) {
+        return 0;
+    }
+    int64_t latest_ms = keep->now_ms != 0 ? keep->now_ms + BACKUPS_CLOCK_SKEW_MS : INT64_MAX;
+    size_t first = view->catalog->count;
+    for (size_t i = first; i-- > 0;) {
+        const int64_t unix_ms = (int64_t)view->catalog->runs[i].unix_ms;
+        if (view_has(view, i) && unix_ms >= keep->before_ms && unix_ms <= latest_ms) {
+            latest_ms = unix_ms;
+            first = i;
+        }
+    }
+    return first;
+}
+
+static void apply_rules(const struct view *view, const struct backups_keep *keep,
+                        size_t first_allowed, bool *is_kept)
 {
     struct rule daily = {keep->daily, 1};
     struct rule weekly = {keep->weekly, 7};
@@ -55,16 +77,32 @@ static void apply_rules(const struct view *view, const struct backups_keep *keep
         bool is_wanted = is_newest || later_count < keep->last;
         is_wanted |= rule_keeps(&daily, view, i);
         is_wanted |= rule_keeps(&weekly, view, i);
-        is_kept[i] |= (is_newest && !view->only_own) ||
-                      (is_wanted && (int64_t)view->catalog->runs[i].unix_ms >= keep->before_ms);
+        const bool is_allowed =
+            i >= first_allowed && (int64_t)view->catalog->runs[i].unix_ms >= keep->before_ms;
+        is_kept[i] |= (is_newest && !view->only_own) || (is_wanted && is_allowed);
         later_count++;
     }
 }
 
 /* A damaged or foreign backup takes no other's place. */
+static void choose_in_history(const struct catalog *catalog, uint64_t history,
+                              const struct backups_keep *keep, bool *is_kept)
+{
+    const struct view all = {catalog, history, false, false};
+    const size_t first_allowed = find_first_allowed(&all, keep);
+    apply_rules(&all, keep, first_allowed, is_kept);
+    apply_rules(&(struct view){catalog, history, true, false}, keep, first_allowed, is_kept);
+    apply_rules(&(struct view){catalog, history, true, true}, keep, first_allowed, is_kept);
+}
+
 void keep_choose(const struct catalog *catalog, const struct backups_keep *keep, bool *is_kept)
 {
-    apply_rules(&(struct view){catalog, false, false}, keep, is_kept);
-    apply_rules(&(struct view){catalog, true, false}, keep, is_kept);
-    apply_rules(&(struct view){catalog, true, true}, keep, is_kept);
+    static const struct backups_keep keep_all = {.last = UINT64_MAX};
+    for (size_t i = 0; i < catalog->count; i++) {
+        const struct run *run = &catalog->runs[i];
+        if (run->is_head) {
+            const bool is_own = keep->own_id == NULL || run->id == run_id_of(keep->own_id);
+            choose_in_history(catalog, run->history, is_own ? keep : &keep_all, is_kept);
+        }
+    }
 }

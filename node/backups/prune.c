@@ -71,8 +71,8 @@ static int remove_parts(struct prune *prune, enum run_part first, enum run_part 
         for (enum run_part part = first; part <= last && rc == 0; part++) {
             if (!prune->is_kept[i] && run->id <= prune->horizon && run->has[part]) {
                 run_add_keys(prune->backups, run, part, &batch);
-                prune->result.freed_bytes += part == RUN_INDEX ? run->index_bytes : 0;
-                rc = batch.count + RUN_OBJECTS_MAX > BATCH_OBJECTS_MAX
+                prune->result.freed_bytes += (uint64_t)run->sizes[part][0] + run->sizes[part][1];
+                rc = batch.count + RUN_TWINS > BATCH_OBJECTS_MAX
                          ? series_remove(prune->backups, &batch)
                          : 0;
             }
@@ -120,7 +120,7 @@ static int prune_catalog(struct prune *prune, const struct backups_keep *keep)
         prune->result.removed_count += !prune->is_kept[i] && run_is_backup(&prune->catalog.runs[i]);
     }
     rc = rc == 0 ? remove_parts(prune, RUN_CLAIM, RUN_CLAIM) : rc;
-    rc = rc == 0 ? remove_parts(prune, RUN_INDEX, RUN_DAMAGED) : rc;
+    rc = rc == 0 ? remove_parts(prune, RUN_INDEX, RUN_UNREPAIRED) : rc;
     return rc == 0 && !prune->result.is_deferred ? free_chunks(prune) : rc;
 }
 
@@ -158,6 +158,7 @@ int backups_prune(struct backups *backups, const struct backups_keep *keep,
                   struct backups_pruned *out)
 {
     series_begin(backups);
+    backups->accepts_unencrypted = true;
     int rc = series_lock(backups);
     if (rc == 0) {
         rc = prune_locked(backups, keep, out);

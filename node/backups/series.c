@@ -9,6 +9,18 @@
 
 #define NOTE_OBJECT_BYTES (BACKUPS_NOTE_BYTES_MAX + sizeof(uint32_t))
 
+static int open_destination(const struct config_backups *config, struct errand *errand,
+                            struct destination **out)
+{
+    if (config->dir[0] != '\0') {
+        return destination_open_dir(config->dir, errand, out);
+    }
+    if (config->s3.endpoint[0] != '\0') {
+        return destination_open_bucket(&config->s3, errand, out);
+    }
+    return errand_fail(errand, ERR_INVALID, "neither backups.dir nor backups.s3 is set");
+}
+
 int backups_open(const struct config_backups *config, const struct backups_watch *watch,
                  struct backups **out, char *error, size_t error_size)
 {
@@ -19,18 +31,17 @@ int backups_open(const struct config_backups *config, const struct backups_watch
     }
     struct errand *errand = &backups->errand;
     errand->watch = watch != NULL ? *watch : (struct backups_watch){0};
-    int rc;
-    if (config->dir[0] != '\0') {
-        rc = destination_open_dir(config->dir, errand, &backups->destination);
-    } else if (config->s3.endpoint[0] != '\0') {
-        rc = destination_open_bucket(&config->s3, errand, &backups->destination);
-    } else {
-        rc = errand_fail(errand, ERR_INVALID, "neither backups.dir nor backups.s3 is set");
+    backups->has_own_key = config->key_file[0] != '\0';
+    int rc = backups->has_own_key ? key_read(config->key_file, &backups->own_key, errand->error,
+                                             sizeof(errand->error))
+                                  : 0;
+    if (rc == 0) {
+        rc = open_destination(config, errand, &backups->destination);
     }
     if (rc != 0) {
         (void)snprintf(error, error_size, "%s",
                        errand->error[0] != '\0' ? errand->error : error_text(rc));
-        free(backups);
+        backups_close(backups);
         return rc;
     }
     *out = backups;
@@ -39,10 +50,14 @@ int backups_open(const struct config_backups *config, const struct backups_watch
 
 void backups_close(struct backups *backups)
 {
-    if (backups != NULL) {
-        backups->destination->ops->close(backups->destination);
-        free(backups);
+    if (backups == NULL) {
+        return;
     }
+    if (backups->destination != NULL) {
+        backups->destination->ops->close(backups->destination);
+    }
+    explicit_bzero(&backups->own_key, sizeof(backups->own_key));
+    free(backups);
 }
 
 const char *backups_error(const struct backups *backups)
@@ -50,14 +65,33 @@ const char *backups_error(const struct backups *backups)
     return backups->errand.error;
 }
 
-void backups_select(struct backups *backups, const uint8_t cluster_id[CLUSTER_ID_BYTES])
+struct backups_series backups_series_of(const struct backups *backups,
+                                        const uint8_t cluster_id[CLUSTER_ID_BYTES])
 {
-    cluster_id_to_hex(cluster_id, backups->cluster);
+    struct backups_series series;
+    memcpy(series.id, cluster_id, sizeof(series.id));
+    if (backups->has_own_key) {
+        uint8_t mac[KEY_DIGEST_BYTES];
+        key_digest(&backups->own_key, KEY_FOR_SERIES, (struct bytes){0},
+                   (struct bytes){cluster_id, BACKUPS_SERIES_PREFIX_BYTES}, mac);
+        memcpy(series.id + BACKUPS_SERIES_PREFIX_BYTES, mac,
+               sizeof(series.id) - BACKUPS_SERIES_PREFIX_BYTES);
+    }
+    return series;
+}
+
+void backups_select(struct backups *backups, const uint8_t series_id[CLUSTER_ID_BYTES])
+{
+    const struct backups_series own = backups_series_of(backups, series_id);
+    const bool is_own = backups->has_own_key && memcmp(own.id, series_id, sizeof(own.id)) == 0;
+    backups->key = is_own ? &backups->own_key : NULL;
+    cluster_id_to_hex(series_id, backups->cluster);
 }
 
 void series_begin(struct backups *backups)
 {
     backups->errand = (struct errand){.watch = backups->errand.watch};
+    backups->accepts_unencrypted = false;
 }
 
 int series_end(struct backups *backups, int rc)
@@ -140,6 +174,23 @@ int series_get(struct backups *backups, const char *key, uint64_t size, struct b
     return rc;
 }
 
+int series_put_checked(struct backups *backups, const char *key, struct bytes data)
+{
+    int rc = series_put(backups, key, data, false);
+    if (rc != 0) {
+        return rc;
+    }
+    struct buf back = {0};
+    rc = series_get(backups, key, data.size, &back);
+    if (rc == 0 ? !bytes_equal(data, buf_bytes(&back)) : rc == ERR_NOT_FOUND || rc == ERR_CORRUPT) {
+        rc = errand_fail(&backups->errand, ERR_CORRUPT,
+                         "%s%s does not read back as it was written; check the destination",
+                         backups->destination->shown, key);
+    }
+    buf_finish(&back);
+    return rc;
+}
+
 int series_remove(struct backups *backups, struct batch *batch)
 {
     const int rc =
@@ -158,7 +209,7 @@ int series_remove_one(struct backups *backups, const char *key)
 /* ---- clusters ---- */
 
 struct clusters {
-    struct backups_cluster *items;
+    struct backups_series *items;
     size_t count;
     size_t capacity;
 };
@@ -166,7 +217,7 @@ struct clusters {
 static int add_cluster(void *context, const char *name, uint64_t size)
 {
     struct clusters *clusters = context;
-    struct backups_cluster cluster;
+    struct backups_series cluster;
     if (!hex_read(name, sizeof(cluster.id), cluster.id)) {
         return 0;
     }
@@ -179,7 +230,7 @@ static int add_cluster(void *context, const char *name, uint64_t size)
     return rc;
 }
 
-int backups_list_clusters(struct backups *backups, struct backups_cluster **out, size_t *count)
+int backups_list_series(struct backups *backups, struct backups_series **out, size_t *count)
 {
     series_begin(backups);
     struct clusters clusters = {0};

@@ -3,11 +3,16 @@
 #define RAFTOGRAM_BACKUPS_SERIES_H
 
 #include "backups/destination.h"
+#include "backups/key.h"
 
 struct backups {
     struct errand errand;
     struct destination *destination;
-    char cluster[CLUSTER_ID_HEX_BYTES + 1];
+    char cluster[CLUSTER_ID_HEX_BYTES + 1]; /* the selected series */
+    const struct series_key *key;           /* NULL unless that is one of `own_key` */
+    bool has_own_key;
+    struct series_key own_key;
+    bool accepts_unencrypted; /* despite `own_key`: the running function restores nothing */
 };
 
 /* Every public function runs between these two. The second returns `rc`, and sees to it that an
@@ -25,6 +30,8 @@ int series_list(struct backups *backups, const char *folder, listed_fn each, voi
 int series_put(struct backups *backups, const char *key, struct bytes data, bool is_atomic);
 /* Replaces `out`. Also ERR_NOT_FOUND and ERR_CORRUPT, which set no error line. */
 int series_get(struct backups *backups, const char *key, uint64_t size, struct buf *out);
+/* Puts an object that is not empty, and reads it back. */
+int series_put_checked(struct backups *backups, const char *key, struct bytes data);
 /* Removes the objects of a batch, and empties it. */
 int series_remove(struct backups *backups, struct batch *batch);
 int series_remove_one(struct backups *backups, const char *key);

@@ -1,4 +1,5 @@
-/* The course of a backup: claim, chunks, index, and the mark that lists it. */
+/* The course of a backup: claim, chunks, index, origin, and the mark that lists it. */
+#include "backups/history.h"
 #include "backups/prune.h"
 #include "backups/writer.h"
 #include "base/errors.h"
@@ -16,6 +17,7 @@ struct take {
     struct catalog catalog;
     struct run run;
     struct run base;    /* zeroed: there is none */
+    uint64_t parent;    /* the backup that it continues */
     bool has_leftovers; /* of other runs since the base, which only a newer backup ends */
     bool may_be_listed;
     struct writer writer;
@@ -49,7 +51,9 @@ static int claim(struct take *take)
         }
         uint32_t tag;
         random_bytes(&tag, sizeof(tag));
-        take->run = (struct run){.id = (serial + 1) << 32 | tag, .base = newest_id(catalog)};
+        take->run = (struct run){.id = (serial + 1) << 32 | tag,
+                                 .is_encrypted = take->backups->key != NULL,
+                                 .base = newest_id(catalog)};
         rc = run_mark(take->backups, &take->run, RUN_CLAIM);
         rc = rc == 0 ? catalog_read(take->backups, catalog) : rc;
         if (rc == 0 && newest_id(catalog) == take->run.base) {
@@ -67,25 +71,10 @@ static int claim(struct take *take)
 
 static int write_index(struct take *take)
 {
-    struct backups *backups = take->backups;
-    struct buf data = {0}, back = {0};
-    char key[KEY_BYTES];
-    run_write_key(backups, &take->run, RUN_INDEX, key);
+    struct buf data = {0};
     index_encode(&take->writer.index, &data);
-    int rc = buf_failed(&data) ? ERR_NOMEM : series_put(backups, key, buf_bytes(&data), false);
-    if (rc == 0) {
-        rc = series_get(backups, key, data.size, &back);
-        if (rc == 0 ? !bytes_equal(buf_bytes(&data), buf_bytes(&back))
-                    : rc == ERR_NOT_FOUND || rc == ERR_CORRUPT) {
-            rc = errand_fail(&backups->errand, ERR_CORRUPT,
-                             "%s%s does not read back as it was written; check the destination",
-                             backups->destination->shown, key);
-        }
-    }
-    take->run.index_bytes = data.size;
-    take->writer.sent_bytes += data.size;
+    const int rc = part_write(take->backups, &take->run, RUN_INDEX, &data);
     buf_finish(&data);
-    buf_finish(&back);
     return rc;
 }
 
@@ -116,12 +105,26 @@ static int publish(struct take *take)
     const int64_t unix_ms = take->source->unix_ms;
     take->run.unix_ms = (uint64_t)(unix_ms < 0 ? 0 : unix_ms < TIME_MS_MAX ? unix_ms : TIME_MS_MAX);
     take->run.log_index = take->writer.index.head.meta.applied_index;
-    take->run.state_hash = take->writer.index.head.state_hash;
+    take->run.state_hash = take->run.is_encrypted ? 0 : take->writer.index.head.state_hash;
     take->run.is_foreign = take->source->is_foreign;
     take->may_be_listed = true;
     int rc = write_index(take);
+    if (rc == 0) {
+        rc =
+            history_write_origin(take->backups, take->source, take->read, &take->run, take->parent);
+    }
     rc = rc == 0 ? run_mark(take->backups, &take->run, RUN_DONE) : rc;
     return rc == 0 ? confirm(take) : rc;
+}
+
+/* A base with a date in the future would look younger than an erasure that follows. */
+static bool is_base_enough(const struct take *take)
+{
+    const struct run *base = &take->base;
+    const bool is_continued = take->run.label == base->history && take->run.epoch != take->run.id;
+    const bool is_own = is_continued && (take->source->is_foreign || base->is_foreign == 0);
+    const bool is_past = (int64_t)base->unix_ms - BACKUPS_CLOCK_SKEW_MS <= take->source->unix_ms;
+    return writer_is_unchanged(&take->writer) && !take->has_leftovers && is_own && is_past;
 }
 
 static int write_backup(struct take *take)
@@ -138,13 +141,12 @@ static int write_backup(struct take *take)
     if (rc != 0) {
         return rc;
     }
-    result->is_unchanged = writer_is_unchanged(writer) && !take->has_leftovers &&
-                           (take->source->is_foreign || take->base.is_foreign == 0);
+    result->is_unchanged = is_base_enough(take);
     rc = result->is_unchanged ? run_unmark(take->backups, &take->run, RUN_CLAIM) : publish(take);
     const struct run *run = result->is_unchanged ? &take->base : &take->run;
     result->backup = run_describe(run);
-    result->sent_bytes = writer->sent_bytes;
-    result->total_bytes = run->index_bytes;
+    result->sent_bytes = writer->sent_bytes + run_bytes(&take->run);
+    result->total_bytes = run_bytes(run);
     for (size_t i = 0; i < writer->index.chunks.count; i++) {
         result->total_bytes += writer->index.chunks.items[i].stored_size;
     }
@@ -191,7 +193,8 @@ static int take_from_read(struct take *take)
     if (rc != 0) {
         return rc;
     }
-    backups_select(backups, meta->cluster_id);
+    const struct backups_series series = backups_series_of(backups, meta->cluster_id);
+    backups_select(backups, series.id);
     store->ops->get_stats(store, &stats);
     backups->errand.total = stats.bytes_used - stats.bytes_free;
     rc = series_lock(backups);
@@ -199,6 +202,11 @@ static int take_from_read(struct take *take)
         return rc;
     }
     rc = claim(take);
+    if (rc == 0) {
+        rc = history_choose(backups, &take->catalog, take->source, take->read, &take->run,
+                            &take->parent);
+        rc = rc == ERR_BUSY ? fail_overtaken(take) : rc;
+    }
     rc = rc == 0 ? write_backup(take) : rc;
     rc = rc == ERR_CORRUPT ? explain_loss(take) : rc;
     if (rc != 0) {

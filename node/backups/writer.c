@@ -3,7 +3,6 @@
 
 #include "base/checksum.h"
 #include "base/errors.h"
-#include "base/sha256.h"
 
 #include <stdlib.h>
 
@@ -180,9 +179,12 @@ static int send(struct writer *writer, struct chunk chunk, struct bytes contents
         return ERR_NOMEM;
     }
     buf_cut(&item->data, size);
-    chunk.stored_size = (uint32_t)size;
+    if (key_encrypt(writer->backups->key, &item->data) != 0) {
+        return ERR_NOMEM;
+    }
+    chunk.stored_size = (uint32_t)item->data.size;
     writer->unsent[writer->batch.count - 1] = chunk;
-    writer->batch.bytes += size;
+    writer->batch.bytes += chunk.stored_size;
     writer->has_written = true;
     const int rc = append(writer, &chunk);
     return rc == 0 && batch_is_full(&writer->batch) ? writer_flush(writer) : rc;
@@ -206,7 +208,7 @@ static int add(struct writer *writer, struct chunk chunk, struct bytes contents)
 int writer_add_rows(struct writer *writer, struct bytes contents)
 {
     struct chunk chunk = {.size = (uint32_t)contents.size};
-    sha256(contents, chunk.hash);
+    key_digest(writer->backups->key, KEY_FOR_CHUNKS, (struct bytes){0}, contents, chunk.hash);
     memcpy(chunk.source, chunk.hash, sizeof(chunk.source));
     bool is_reused;
     const int rc = writer_reuse(writer, chunk.source, &is_reused);
@@ -217,7 +219,7 @@ int writer_add_piece(struct writer *writer, const uint8_t source[CHUNK_HASH_BYTE
                      struct bytes contents)
 {
     struct chunk chunk = {.size = (uint32_t)contents.size, .is_piece = true};
-    sha256(contents, chunk.hash);
+    key_digest(writer->backups->key, KEY_FOR_CHUNKS, (struct bytes){0}, contents, chunk.hash);
     memcpy(chunk.source, source, sizeof(chunk.source));
     return add(writer, chunk, contents);
 }

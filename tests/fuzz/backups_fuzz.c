@@ -1,9 +1,9 @@
 /* What a destination of backups holds. The first byte says what the rest is: names in the catalog,
- * an index (whose checksum is made right), a stored chunk, or the rows in one. */
+ * an index or an origin, a stored chunk, or the rows in one. */
+#include "backups/history.h"
 #include "backups/index.h"
 #include "base/check.h"
 #include "base/errors.h"
-#include "base/sha256.h"
 
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -43,7 +43,7 @@ static void read_names(struct bytes input)
     CHECK(rc == 0 || rc == ERR_VERSION);
     for (size_t i = 0; rc == 0 && i < catalog.count; i++) {
         CHECK(catalog_find(&catalog, catalog.runs[i].id) == &catalog.runs[i]);
-        run_write_key(&backups, &catalog.runs[i], RUN_DONE, key);
+        run_write_key(&backups, &catalog.runs[i], RUN_DONE, 1, key);
     }
     CHECK(chunks_list(&backups, &chunks) == 0);
     for (size_t i = 0; i < chunks.count; i++) {
@@ -55,29 +55,32 @@ static void read_names(struct bytes input)
 
 static void read_index(struct bytes input)
 {
-    struct buf sealed = {0}, again = {0};
+    struct buf again = {0};
     struct index index = {0};
-    uint8_t hash[CHUNK_HASH_BYTES];
-    sha256(input, hash);
-    buf_append(&sealed, input.data, input.size);
-    buf_append(&sealed, hash, sizeof(hash));
-    const int rc = index_decode(buf_bytes(&sealed), &index);
+    struct origin origin;
+    const int rc = index_decode(input, &index);
     CHECK(rc == 0 || rc == ERR_CORRUPT || rc == ERR_VERSION);
     if (rc == 0) {
         index_encode(&index, &again);
-        CHECK(bytes_equal(buf_bytes(&sealed), buf_bytes(&again)));
+        CHECK(bytes_equal(input, buf_bytes(&again)));
+    }
+    if (origin_decode(input, &origin) == 0) {
+        CHECK(strpbrk(origin.host, "\"\\\n\033") == NULL);
     }
     index_finish(&index);
-    buf_finish(&sealed);
     buf_finish(&again);
 }
 
 static void read_frame(struct bytes input)
 {
-    const struct chunk chunk = {.size = 100};
-    struct buf contents = {0};
-    CHECK(chunk_open(&chunk, input, &contents) == ERR_CORRUPT);
-    CHECK(contents.size <= chunk.size);
+    struct buf stored = {0}, contents = {0};
+    buf_append(&stored, input.data, input.size);
+    CHECK(chunk_open(NULL, &(struct chunk){.size = 100}, &stored, &contents) == ERR_CORRUPT);
+    CHECK(contents.size <= 100);
+    CHECK(chunk_open(NULL, &(struct chunk){.size = CHUNK_SIZE_UNKNOWN}, &stored, &contents) ==
+          ERR_CORRUPT);
+    CHECK(contents.size <= CHUNK_BYTES_MAX);
+    buf_finish(&stored);
     buf_finish(&contents);
 }
 

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #define BACKUPS_PROBLEM_BYTES 1024
+#define BACKUPS_HISTORIES_MAX 8 /* that Status shows */
 
 struct config_backups;
 struct dispatch;
@@ -39,7 +40,15 @@ void backups_log_silence(struct dispatch *dispatch);
 struct backups_report {
     Raftogram__V1__BackupsStatus message;
     char backup_id[32];
+    char series[40];
     char error[BACKUPS_PROBLEM_BYTES];
+    uint64_t history_count;
+    Raftogram__V1__BackupHistory *history_list[BACKUPS_HISTORIES_MAX];
+    struct backups_report_history {
+        Raftogram__V1__BackupHistory message;
+        char backup_id[32];
+        char host[72];
+    } histories[BACKUPS_HISTORIES_MAX];
 };
 /* Returns the message in `out`, or NULL without a destination. Never waits for the destination. */
 Raftogram__V1__BackupsStatus *backups_fill_report(struct dispatch *dispatch,

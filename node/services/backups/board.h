@@ -18,6 +18,13 @@ struct backup_success {
     char id[BACKUPS_ID_BYTES];
 };
 
+/* What the catalog says of all kept backups. */
+struct series_summary {
+    uint32_t damaged_count;
+    size_t history_count;
+    struct backups_entry heads[BACKUPS_HISTORIES_MAX]; /* the newest first */
+};
+
 enum copy_stage { COPY_NONE, COPY_NAMED, COPY_UNLINKED };
 
 struct board {
@@ -48,6 +55,9 @@ struct board {
     pthread_cond_t changed;
     bool has_ended; /* the thread has */
     struct backup_success success;
+    int64_t verified_ms;
+    char series[CLUSTER_ID_HEX_BYTES + 1];
+    struct series_summary summary;
     char error[BACKUPS_PROBLEM_BYTES];
     /* Calls of TakeBackup are numbered. One run serves all that arrived before it began. */
     uint64_t requested;

@@ -13,10 +13,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define POLL_NS_MIN (500 * NS_PER_MS)
-#define POLL_NS_MAX_DIR (2 * NS_PER_S)
-#define POLL_NS_MAX_BUCKET (10 * NS_PER_S) /* a store charges for each request */
-#define LIST_NS_BUCKET (60 * NS_PER_S)     /* and more for a listing */
+#define LIST_NS_BUCKET (180 * NS_PER_S)
 #define LEASE_NS_MIN (4 * NS_PER_S)
 #define LEASE_NS_MAX (30 * NS_PER_S)
 #define LEASE_RENEWALS 4 /* in its length */
@@ -42,15 +39,14 @@ void keeper_init(struct keeper *keeper, struct board *board, const uint8_t *clus
     const uint64_t series = keeper_series_of(board, cluster_id);
     *keeper = (struct keeper){
         .board = board,
-        .poll_ns = clamp(every_ns / 2, POLL_NS_MIN,
-                         board->is_shared ? POLL_NS_MAX_BUCKET : POLL_NS_MAX_DIR),
+        .polls = polls_of(every_ns, board->is_shared),
     };
     memcpy(keeper->cluster_id, cluster_id, CLUSTER_ID_BYTES);
     notes_load_memory(board->dispatch, &keeper->memory);
     if (keeper->memory.series != series) {
         keeper->memory = (struct backup_memory){.series = series};
     }
-    ownership_init(&keeper->ownership, board, &keeper->memory, keeper->poll_ns / NS_PER_MS);
+    ownership_init(&keeper->ownership, board, &keeper->memory, keeper->polls.busy_ns / NS_PER_MS);
     keeper->lease = (struct lease){
         .self = keeper->ownership.node,
         .length_ms = clamp(3 * every_ns, LEASE_NS_MIN, LEASE_NS_MAX) / NS_PER_MS,
@@ -73,16 +69,23 @@ void keeper_set_waiting(struct keeper *keeper, bool is_waiting)
 void keeper_publish(struct keeper *keeper)
 {
     struct board *board = keeper->board;
-    const bool is_damaged =
-        keeper->damaged_id[0] != '\0' && strcmp(keeper->damaged_id, keeper->memory.success.id) == 0;
+    const struct inventory *inventory = &keeper->inventory;
+    const bool is_lost = inventory_has_lost(inventory, keeper->memory.success.id);
+    const char *error = keeper->poll_error[0] != '\0'  ? keeper->poll_error
+                        : keeper->run_error[0] != '\0' ? keeper->run_error
+                                                       : keeper->verify_error;
     pthread_mutex_lock(&board->lock);
-    board->success = is_damaged ? keeper->intact : keeper->memory.success;
-    memcpy(board->error, keeper->poll_error[0] != '\0' ? keeper->poll_error : keeper->run_error,
-           sizeof(board->error));
-    if (is_damaged && board->error[0] == '\0') {
+    board->success = is_lost ? inventory->intact : keeper->memory.success;
+    board->verified_ms = keeper->memory.verification.completed_ms;
+    board->summary = inventory->summary;
+    if (keeper->notes != NULL) {
+        cluster_id_to_hex(keeper->series.id, board->series);
+    }
+    memcpy(board->error, error, sizeof(board->error));
+    if (is_lost && error[0] == '\0') {
         (void)snprintf(board->error, sizeof(board->error),
-                       "backup %s is damaged, and does not count; run raftogramctl backup now",
-                       keeper->damaged_id);
+                       "backup %s is %s, and does not count; run raftogramctl backup now",
+                       inventory->lost_id, inventory->is_gone ? "missing" : "damaged");
     }
     pthread_mutex_unlock(&board->lock);
 }
@@ -98,7 +101,7 @@ void keeper_rest(struct keeper *keeper, uint64_t ns)
     pthread_mutex_unlock(&board->lock);
 }
 
-static void fail(struct keeper *keeper, char out[BACKUPS_PROBLEM_BYTES], const char *cause)
+void keeper_fail(struct keeper *keeper, char out[BACKUPS_PROBLEM_BYTES], const char *cause)
 {
     struct board *board = keeper->board;
     if (atomic_load(&board->is_stopping)) {
@@ -115,11 +118,6 @@ static void fail(struct keeper *keeper, char out[BACKUPS_PROBLEM_BYTES], const c
                  LOG_STR("cause", out));
     }
     keeper_publish(keeper);
-}
-
-void keeper_fail_run(struct keeper *keeper, const char *cause)
-{
-    fail(keeper, keeper->run_error, cause);
 }
 
 void keeper_keep_error(struct keeper *keeper)
@@ -176,26 +174,47 @@ static int look(void *context, uint64_t done, uint64_t total)
     return atomic_load(&((struct keeper *)context)->board->is_stopping) ? ERR_CLOSED : 0;
 }
 
-/* Opens it again when the credentials or the CAs have changed. */
+/* Each key has its own series, of which the node knows nothing yet. */
+static void select_series(struct keeper *keeper, struct backups *notes)
+{
+    const struct backups_series series = backups_series_of(notes, keeper->cluster_id);
+    const uint64_t key = load_u64(series.id + BACKUPS_SERIES_PREFIX_BYTES) ^
+                         load_u64(keeper->cluster_id + BACKUPS_SERIES_PREFIX_BYTES);
+    if (key != keeper->memory.key && keeper->notes != NULL) {
+        keeper->has_new_key = true;
+        keeper->poll_error[0] = '\0';
+        backups_close(notes);
+        return;
+    }
+    if (key != keeper->memory.key) {
+        keeper->memory = (struct backup_memory){.series = keeper->memory.series, .key = key};
+    }
+    backups_close(keeper->notes);
+    backups_select(notes, series.id);
+    keeper->notes = notes;
+    keeper->series = series;
+    keeper_publish(keeper);
+}
+
+/* Opens it again when the credentials, the CAs or the key have changed. */
 static bool open_notes(struct keeper *keeper)
 {
     const struct config_backups *config = keeper->board->options.config;
-    const uint64_t stamp = stamp_of(config->s3.credentials_file) ^ stamp_of(config->s3.ca_file);
+    const uint64_t stamp = stamp_of(config->s3.credentials_file) ^ stamp_of(config->s3.ca_file) ^
+                           stamp_of(config->key_file);
     if (keeper->notes != NULL && stamp == keeper->secrets_stamp) {
-        return true;
+        return !keeper->has_new_key;
     }
     const struct backups_watch watch = {.look = look, .context = keeper};
     char error[BACKUPS_ERROR_BYTES];
     struct backups *notes;
     if (backups_open(config, &watch, &notes, error, sizeof(error)) != 0) {
-        fail(keeper, keeper->poll_error, error);
+        keeper_fail(keeper, keeper->poll_error, error);
         return false;
     }
-    backups_close(keeper->notes);
-    backups_select(notes, keeper->cluster_id);
-    keeper->notes = notes;
+    select_series(keeper, notes);
     keeper->secrets_stamp = stamp;
-    return true;
+    return !keeper->has_new_key;
 }
 
 /* The node starts without the disk, and must not fill its mount point instead. */
@@ -208,7 +227,7 @@ static bool is_mounted(struct keeper *keeper)
                                                data_dir, error, sizeof(error))) {
         return true;
     }
-    fail(keeper, keeper->poll_error, error);
+    keeper_fail(keeper, keeper->poll_error, error);
     return false;
 }
 
@@ -216,10 +235,19 @@ static bool is_mounted(struct keeper *keeper)
 static bool conclude(struct keeper *keeper, int rc)
 {
     keeper_set_waiting(keeper, false);
+    if (rc == ERR_NOT_FOUND && !keeper->board->is_shared) {
+        char cause[BACKUPS_PROBLEM_BYTES];
+        (void)snprintf(cause, sizeof(cause),
+                       "%.800s no longer has this node's backups, as if its disk were not mounted; "
+                       "mount it, or accept a new disk with raftogramctl backup own",
+                       keeper->board->destination);
+        keeper_fail(keeper, keeper->poll_error, cause);
+        return false;
+    }
     if (rc != 0) {
-        fail(keeper, keeper->poll_error,
-             rc == ERR_BUSY ? "the file backups.state in the data_dir cannot be written"
-                            : backups_error(keeper->notes));
+        keeper_fail(keeper, keeper->poll_error,
+                    rc == ERR_BUSY ? "the file backups.state in the data_dir cannot be written"
+                                   : backups_error(keeper->notes));
         return false;
     }
     keeper->poll_error[0] = '\0';
@@ -230,13 +258,8 @@ static bool conclude(struct keeper *keeper, int rc)
 static int poll_ownership(struct keeper *keeper, bool takes_ownership)
 {
     struct board *board = keeper->board;
-    bool is_new = false;
     const int rc = takes_ownership ? ownership_take(&keeper->ownership, keeper->notes)
-                                   : ownership_check(&keeper->ownership, keeper->notes, &is_new);
-    if (rc == 0 && is_new && !board->is_shared) {
-        /* The folder was emptied or replaced. */
-        keeper->memory.success = (struct backup_success){0};
-    }
+                                   : ownership_check(&keeper->ownership, keeper->notes);
     const bool is_unowned = keeper->ownership.state == OWNERSHIP_DENIED;
     if (!atomic_exchange(&board->is_unowned, is_unowned) && is_unowned) {
         log_warn("backups",
@@ -251,6 +274,27 @@ static uint64_t renewal_ns_of(const struct lease *lease)
     return lease->changed_ns + lease->length_ms * NS_PER_MS / LEASE_RENEWALS;
 }
 
+/* Learns what other nodes have done. */
+static void adopt_note(struct keeper *keeper, const struct schedule_note *note)
+{
+    struct backup_memory *memory = &keeper->memory;
+    const bool has_backup = note->success.unix_ms != memory->success.unix_ms;
+    const bool has_slice = note->verification.planned_ms != 0 &&
+                           note->verification.planned_ms != memory->verification.planned_ms;
+    if (has_backup) {
+        memory->success = note->success;
+        keeper->run_error[0] = '\0';
+    }
+    if (has_slice) {
+        memory->verification = note->verification;
+        keeper->verify_error[0] = '\0';
+    }
+    if (has_backup || has_slice) {
+        keeper->listed_ns = 0;
+        (void)notes_save_memory(keeper->board->dispatch, memory);
+    }
+}
+
 static int poll_lease(struct keeper *keeper)
 {
     struct lease *lease = &keeper->lease;
@@ -261,29 +305,30 @@ static int poll_lease(struct keeper *keeper)
     if (rc != 0) {
         return rc;
     }
-    if (lease->note.success.unix_ms != keeper->memory.success.unix_ms) {
-        keeper->memory.success = lease->note.success;
-        keeper->run_error[0] = '\0';
-        (void)notes_save_memory(keeper->board->dispatch, &keeper->memory);
-    }
+    adopt_note(keeper, &lease->note);
     const bool is_due = lease->is_held && board_now_ns() >= renewal_ns_of(lease);
     return is_due ? lease_write(lease, keeper->notes, 0) : 0;
+}
+
+bool keeper_is_watched(const struct keeper *keeper)
+{
+    return atomic_load(&keeper->board->wants_poll) &&
+           polls_allow_extra(&keeper->polls, board_now_ns());
 }
 
 bool keeper_is_poll_due(const struct keeper *keeper)
 {
     const uint64_t now_ns = board_now_ns();
-    const bool is_wanted = atomic_load(&keeper->board->wants_poll);
-    return keeper->polled_ns == 0 ||
-           now_ns >= keeper->polled_ns + (is_wanted ? POLL_NS_MIN : keeper->poll_ns) ||
+    const bool is_idle = keeper->poll_error[0] == '\0' && lease_is_free(&keeper->lease) &&
+                         keeper->ownership.state != OWNERSHIP_ON_TRIAL;
+    return polls_is_due(&keeper->polls, is_idle, atomic_load(&keeper->board->wants_poll), now_ns) ||
            (keeper->lease.is_held && now_ns >= renewal_ns_of(&keeper->lease));
 }
 
 bool keeper_poll(struct keeper *keeper, bool takes_ownership)
 {
     struct board *board = keeper->board;
-    keeper->polled_ns = board_now_ns();
-    atomic_store(&board->wants_poll, false);
+    polls_count(&keeper->polls, atomic_exchange(&board->wants_poll, false), board_now_ns());
     keeper_set_waiting(keeper, true);
     if (!open_notes(keeper) || !is_mounted(keeper)) {
         keeper_set_waiting(keeper, false);
@@ -297,44 +342,33 @@ bool keeper_poll(struct keeper *keeper, bool takes_ownership)
     return conclude(keeper, rc);
 }
 
-static void note_damage(struct keeper *keeper, const struct backups_entry *entries, size_t count)
+void keeper_list(struct keeper *keeper, bool is_urgent)
 {
-    keeper->intact = (struct backup_success){0};
-    for (size_t i = 0; i < count; i++) {
-        const struct backups_entry *entry = &entries[i];
-        if (strcmp(entry->id, keeper->memory.success.id) == 0) {
-            (void)snprintf(keeper->damaged_id, sizeof(keeper->damaged_id), "%s",
-                           entry->is_damaged ? entry->id : "");
-            return;
-        }
-        if (!entry->is_damaged &&
-            (!entry->is_foreign || keeper->ownership.state == OWNERSHIP_DENIED)) {
-            keeper->intact.unix_ms = entry->unix_ms;
-            memcpy(keeper->intact.id, entry->id, sizeof(entry->id));
-        }
-    }
-}
-
-void keeper_look_for_damage(struct keeper *keeper, bool is_watched)
-{
-    const bool is_rare = keeper->board->is_shared && !is_watched;
-    const uint64_t now_ns = board_now_ns();
-    struct backups_entry *entries = NULL;
-    size_t count = 0;
-    if (keeper->memory.success.unix_ms == 0 ||
-        (keeper->listed_ns != 0 &&
-         now_ns < keeper->listed_ns + (is_rare ? LIST_NS_BUCKET : keeper->poll_ns))) {
+    struct inventory *inventory = &keeper->inventory;
+    const uint64_t pause_ns = keeper->board->is_shared ? LIST_NS_BUCKET : keeper->polls.busy_ns;
+    if (!is_urgent && keeper->listed_ns != 0 &&
+        keeper->polls.last_ns < keeper->listed_ns + pause_ns) {
         return;
     }
-    keeper->listed_ns = now_ns;
+    const size_t history_count = inventory->summary.history_count;
+    keeper->listed_ns = keeper->polls.last_ns;
     keeper_set_waiting(keeper, true);
     /* A catalog that cannot be read fails the next backup, which reports why. */
-    if (backups_list(keeper->notes, &entries, &count) == 0) {
-        note_damage(keeper, entries, count);
-        keeper_publish(keeper);
-    }
+    (void)inventory_read(inventory, keeper->notes, keeper->memory.success.id,
+                         keeper->ownership.state == OWNERSHIP_DENIED);
     keeper_set_waiting(keeper, false);
-    free(entries);
+    if (history_count < 2 && inventory->summary.history_count >= 2) {
+        log_warn("backups",
+                 "this cluster and a copy of it have both written backups: see raftogramctl status",
+                 LOG_STR("event", "backup_histories_differ"));
+    }
+    keeper_publish(keeper);
+}
+
+bool keeper_needs_repair(const struct keeper *keeper)
+{
+    return keeper->inventory.has_new_damage ||
+           inventory_has_lost(&keeper->inventory, keeper->memory.success.id);
 }
 
 bool keeper_acquire(struct keeper *keeper)
@@ -364,10 +398,10 @@ bool keeper_extend(struct keeper *keeper, uint64_t extra_ms)
     return conclude(keeper, lease_write(lease, keeper->notes, extra_ms));
 }
 
-void keeper_release(struct keeper *keeper, const struct backup_success *success)
+void keeper_release(struct keeper *keeper)
 {
     if (keeper->lease.is_held) {
         keeper_set_waiting(keeper, true);
-        (void)conclude(keeper, lease_release(&keeper->lease, keeper->notes, success));
+        (void)conclude(keeper, lease_release(&keeper->lease, keeper->notes, &keeper->memory));
     }
 }

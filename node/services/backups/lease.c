@@ -48,12 +48,13 @@ int lease_write(struct lease *lease, struct backups *notes, uint64_t extra_ms)
     return write_note(lease, notes,
                       (struct schedule_note){.holder = lease->self,
                                              .lease_ms = lease->length_ms + extra_ms,
-                                             .success = lease->note.success});
+                                             .success = lease->note.success,
+                                             .verification = lease->note.verification});
 }
 
-int lease_release(struct lease *lease, struct backups *notes, const struct backup_success *success)
+int lease_release(struct lease *lease, struct backups *notes, const struct backup_memory *memory)
 {
     return write_note(
         lease, notes,
-        (struct schedule_note){.success = success != NULL ? *success : lease->note.success});
+        (struct schedule_note){.success = memory->success, .verification = memory->verification});
 }

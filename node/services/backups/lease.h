@@ -28,7 +28,7 @@ bool lease_is_free(const struct lease *lease);
 /* Acquires or renews it, for its length and `extra_ms`. A following lease_read() tells whether that
  * has worked. */
 int lease_write(struct lease *lease, struct backups *notes, uint64_t extra_ms);
-/* `success` may be NULL. */
-int lease_release(struct lease *lease, struct backups *notes, const struct backup_success *success);
+/* Passes on the last success and the verification's progress. */
+int lease_release(struct lease *lease, struct backups *notes, const struct backup_memory *memory);
 
 #endif

@@ -12,9 +12,12 @@
 #define FILE_NAME "backups.state" /* backups.dir may well be data_dir/backups */
 #define WORD sizeof(uint64_t)
 #define SUCCESS_BYTES (3 * WORD + BACKUPS_ID_BYTES)
-#define MEMORY_BYTES (6 * WORD + SUCCESS_BYTES)
+#define VERIFICATION_BYTES (3 * WORD)
+#define MEMORY_BYTES_MIN (6 * WORD + SUCCESS_BYTES)
+#define MEMORY_BYTES (MEMORY_BYTES_MIN + VERIFICATION_BYTES + 2 * WORD + SUCCESS_BYTES)
 #define OWNER_BYTES (5 * WORD)
-#define SCHEDULE_BYTES (3 * WORD + SUCCESS_BYTES)
+#define SCHEDULE_BYTES_MIN (3 * WORD + SUCCESS_BYTES)
+#define SCHEDULE_BYTES (SCHEDULE_BYTES_MIN + VERIFICATION_BYTES)
 
 static uint8_t *put(uint8_t *at, uint64_t value)
 {
@@ -46,17 +49,31 @@ static void take_success(const uint8_t *at, struct backup_success *out)
     out->id[strspn(out->id, "0123456789abcdef-")] = '\0';
 }
 
+static void put_verification(uint8_t *at, const struct verification *verification)
+{
+    at = put(at, verification->slice);
+    at = put(at, (uint64_t)verification->planned_ms);
+    (void)put(at, (uint64_t)verification->completed_ms);
+}
+
+static void take_verification(const uint8_t *at, struct verification *out)
+{
+    out->slice = take(&at) % BACKUPS_SLICES;
+    out->planned_ms = (int64_t)(take(&at) & INT64_MAX);
+    out->completed_ms = (int64_t)(take(&at) & INT64_MAX);
+}
+
 /* ---- the file ---- */
 
 void notes_load_memory(struct dispatch *dispatch, struct backup_memory *out)
 {
-    uint8_t data[BACKUPS_NOTE_BYTES_MAX];
+    uint8_t data[BACKUPS_NOTE_BYTES_MAX] = {0};
     const uint8_t *at = data;
     size_t size = 0;
     *out = (struct backup_memory){0};
     if (data_dir_read_file(dispatch->options.backups->dir, FILE_NAME, (char *)data, sizeof(data),
                            &size) != 0 ||
-        size < MEMORY_BYTES || take(&at) != checksum64(data + WORD, size - WORD)) {
+        size < MEMORY_BYTES_MIN || take(&at) != checksum64(data + WORD, size - WORD)) {
         return;
     }
     out->series = take(&at);
@@ -65,6 +82,11 @@ void notes_load_memory(struct dispatch *dispatch, struct backup_memory *out)
     out->is_confirmed = take(&at) != 0;
     out->attempt_ms = (int64_t)take(&at);
     take_success(at, &out->success);
+    take_verification(at + SUCCESS_BYTES, &out->verification);
+    at += SUCCESS_BYTES + VERIFICATION_BYTES;
+    out->key = take(&at);
+    out->tag = take(&at);
+    take_success(at, &out->own);
 }
 
 int notes_save_memory(struct dispatch *dispatch, const struct backup_memory *memory)
@@ -76,6 +98,10 @@ int notes_save_memory(struct dispatch *dispatch, const struct backup_memory *mem
     at = put(at, memory->is_confirmed);
     at = put(at, (uint64_t)memory->attempt_ms);
     put_success(at, &memory->success);
+    put_verification(at + SUCCESS_BYTES, &memory->verification);
+    at = put(at + SUCCESS_BYTES + VERIFICATION_BYTES, memory->key);
+    at = put(at, memory->tag);
+    put_success(at, &memory->own);
     store_u64(data, checksum64(data + WORD, sizeof(data) - WORD));
     return data_dir_write_file(dispatch->options.backups->dir, FILE_NAME,
                                (struct bytes){data, sizeof(data)});
@@ -83,16 +109,31 @@ int notes_save_memory(struct dispatch *dispatch, const struct backup_memory *mem
 
 /* ---- notes ---- */
 
-static int read_note(struct backups *notes, const char *name, uint8_t *out, size_t size)
+/* A note of 0.2.0 has `size_min` bytes. A longer one ends with a checksum. */
+static int read_note(struct backups *notes, const char *name, uint8_t *out, size_t size_min,
+                     size_t size)
 {
     struct buf data = {0};
-    const int rc = backups_read_note(notes, name, &data);
+    int rc = backups_read_note(notes, name, &data);
     memset(out, 0, size);
-    if (rc == 0 && data.size >= size) {
+    if (rc == 0 && data.size == size_min) {
+        memcpy(out, data.data, size_min);
+    } else if (rc == 0 && data.size >= size + WORD &&
+               load_u64(data.data + data.size - WORD) == checksum64(data.data, data.size - WORD)) {
         memcpy(out, data.data, size);
+    } else if (rc == 0 || rc == ERR_CORRUPT) {
+        rc = ERR_NOT_FOUND;
     }
     buf_finish(&data);
-    return rc == ERR_CORRUPT ? 0 : rc;
+    return rc;
+}
+
+static int write_note(struct backups *notes, const char *name, struct bytes fields)
+{
+    uint8_t data[BACKUPS_NOTE_BYTES_MAX];
+    memcpy(data, fields.data, fields.size);
+    store_u64(data + fields.size, checksum64(data, fields.size));
+    return backups_write_note(notes, name, (struct bytes){data, fields.size + WORD});
 }
 
 struct note_name {
@@ -115,7 +156,7 @@ int notes_read_owner(struct backups *notes, uint64_t node, struct owner_note *ou
 {
     uint8_t data[OWNER_BYTES];
     const uint8_t *at = data;
-    const int rc = read_note(notes, owner_name(node).text, data, sizeof(data));
+    const int rc = read_note(notes, owner_name(node).text, data, OWNER_BYTES, sizeof(data));
     out->token = take(&at);
     out->parent = take(&at);
     out->path = take(&at);
@@ -132,18 +173,20 @@ int notes_write_owner(struct backups *notes, uint64_t node, const struct owner_n
     at = put(at, note->path);
     at = put(at, note->address);
     (void)put(at, note->poll_ms);
-    return backups_write_note(notes, owner_name(node).text, (struct bytes){data, sizeof(data)});
+    return write_note(notes, owner_name(node).text, (struct bytes){data, sizeof(data)});
 }
 
 int notes_read_schedule(struct backups *notes, bool is_unowned, struct schedule_note *out)
 {
     uint8_t data[SCHEDULE_BYTES];
     const uint8_t *at = data;
-    const int rc = read_note(notes, schedule_name(is_unowned), data, sizeof(data));
+    const int rc =
+        read_note(notes, schedule_name(is_unowned), data, SCHEDULE_BYTES_MIN, sizeof(data));
     out->holder = take(&at);
     out->beat = take(&at);
     out->lease_ms = take(&at);
     take_success(at, &out->success);
+    take_verification(at + SUCCESS_BYTES, &out->verification);
     return rc;
 }
 
@@ -154,7 +197,8 @@ int notes_write_schedule(struct backups *notes, bool is_unowned, const struct sc
     at = put(at, note->beat);
     at = put(at, note->lease_ms);
     put_success(at, &note->success);
-    return backups_write_note(notes, schedule_name(is_unowned), (struct bytes){data, sizeof(data)});
+    put_verification(at + SUCCESS_BYTES, &note->verification);
+    return write_note(notes, schedule_name(is_unowned), (struct bytes){data, sizeof(data)});
 }
 
 int notes_remove_unowned_schedule(struct backups *notes)

@@ -4,6 +4,7 @@
 #define RAFTOGRAM_SERVICES_BACKUPS_NOTES_H
 
 #include "services/backups/board.h"
+#include "services/backups/verification.h"
 
 /* What a node keeps across restarts. */
 struct backup_memory {
@@ -12,6 +13,12 @@ struct backup_memory {
     bool is_confirmed;  /* the process that wrote the token has seen it stay */
     int64_t attempt_ms; /* when a run began that has not ended; 0: none */
     struct backup_success success;
+    /* 0.2.0 drops the rest. */
+    struct verification verification;
+    uint64_t key; /* tells the series of different keys apart; 0: it is not encrypted */
+    /* The last success of this very node, and the tag of its runs since: see backups_author. */
+    struct backup_success own;
+    uint64_t tag;
 };
 /* Leaves `out` zeroed if the file is missing or damaged. */
 void notes_load_memory(struct dispatch *dispatch, struct backup_memory *out);
@@ -32,9 +39,11 @@ struct schedule_note {
     uint64_t beat;   /* changes with each renewal */
     uint64_t lease_ms;
     struct backup_success success;
+    struct verification verification; /* zeroed by 0.2.0 */
 };
 
-/* A damaged note reads as zeroes. Errors: ERR_NOT_FOUND (of a read), the destination's. */
+/* Errors: ERR_NOT_FOUND (of a read; also for a damaged note, and `out` is then zeroed), the
+ * destination's. */
 int notes_read_owner(struct backups *notes, uint64_t node, struct owner_note *out);
 int notes_write_owner(struct backups *notes, uint64_t node, const struct owner_note *note);
 /* Nodes that do not own the series have their own note, and so never delay the owner's backups. */

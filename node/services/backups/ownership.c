@@ -78,11 +78,26 @@ int ownership_take(struct ownership *ownership, struct backups *notes)
     return rc == 0 ? notes_remove_unowned_schedule(notes) : rc;
 }
 
-/* Once a copy has used the series, a new node cannot tell to which of the two clusters it belongs.
- * A folder has one node's series, so there a missing note means that it was emptied. */
+static int require_backups(struct backups *notes)
+{
+    struct backups_entry *entries = NULL;
+    size_t count = 0;
+    const int rc = backups_list(notes, &entries, &count);
+    free(entries);
+    return rc == 0 && count == 0 ? ERR_NOT_FOUND : rc;
+}
+
+/* Once a copy has used a bucket, a new node cannot tell to which of the two clusters it belongs. */
 static int judge_without_note(struct ownership *ownership, struct backups *notes)
 {
-    if (ownership->memory->tokens[0] == 0 && board_of(ownership->dispatch)->is_shared) {
+    const bool is_shared = board_of(ownership->dispatch)->is_shared;
+    if (!is_shared && ownership->memory->success.unix_ms != 0) {
+        const int rc = require_backups(notes);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    if (is_shared && ownership->memory->tokens[0] == 0) {
         struct schedule_note note;
         const int rc =
             ownership->state == OWNERSHIP_DENIED ? 0 : notes_read_schedule(notes, true, &note);
@@ -111,6 +126,7 @@ static int judge(struct ownership *ownership, struct backups *notes, const struc
     }
     if (has_written && ownership->state != OWNERSHIP_DENIED &&
         (knows(ownership, note->parent) || knows(ownership, note->token))) {
+        ownership->was_contested = true;
         return replace(ownership, notes, ownership->own.token, 0);
     }
     /* A node whose data_dir was emptied has no tokens. */
@@ -125,15 +141,14 @@ static int judge(struct ownership *ownership, struct backups *notes, const struc
     return rc;
 }
 
-int ownership_check(struct ownership *ownership, struct backups *notes, bool *is_new)
+int ownership_check(struct ownership *ownership, struct backups *notes)
 {
     const uint64_t read_ns = board_now_ns();
     struct owner_note note;
     int rc = notes_read_owner(notes, ownership->node, &note);
-    *is_new = rc == ERR_NOT_FOUND;
     if (rc == 0) {
         rc = judge(ownership, notes, &note, read_ns);
-    } else if (*is_new) {
+    } else if (rc == ERR_NOT_FOUND) {
         rc = judge_without_note(ownership, notes);
     }
     if (rc == ERR_BUSY) {

@@ -24,12 +24,14 @@ struct ownership {
     struct owner_note own; /* without a token until this process has written one */
     enum ownership_state state;
     uint64_t trial_end_ns;
+    bool was_contested; /* a clone has acted as the owner; the caller clears it */
 };
 
 void ownership_init(struct ownership *ownership, const struct board *board,
                     struct backup_memory *memory, uint64_t poll_ms);
-/* Reads the note, and updates `state`. `*is_new`: there was none. Errors: the destination's. */
-int ownership_check(struct ownership *ownership, struct backups *notes, bool *is_new);
+/* Reads the note, and updates `state`. Errors: ERR_NOT_FOUND (a folder that has held the series is
+ * empty), the destination's. */
+int ownership_check(struct ownership *ownership, struct backups *notes);
 /* Makes this node the owner. Errors: the destination's; ERR_BUSY (the data_dir cannot be written).
  */
 int ownership_take(struct ownership *ownership, struct backups *notes);

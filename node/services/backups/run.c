@@ -3,12 +3,14 @@
 
 #include "base/errors.h"
 #include "base/log.h"
+#include "dispatch/awaited.h"
 #include "driver/snapshots/backup_source.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define SLICE_NS (2 * NS_PER_MS) /* of work, between two rests */
 #define REST_FACTOR 2
@@ -19,6 +21,7 @@
 struct run {
     struct keeper *keeper;
     struct backups *backups;
+    char *error; /* which of the keeper's a failure sets */
     uint64_t rested_ns;
     uint64_t applied; /* the index, before the last rest */
     uint64_t checked_ns;
@@ -52,7 +55,8 @@ static int check(void *context)
 static int poll_if_due(struct run *run)
 {
     if (keeper_is_poll_due(run->keeper) && !keeper_poll(run->keeper, false)) {
-        run->has_failed = true;
+        run->is_interrupted = run->keeper->has_new_key;
+        run->has_failed = !run->is_interrupted;
         return ERR_CLOSED;
     }
     return 0;
@@ -94,22 +98,27 @@ static int reserve(void *context, uint64_t bytes)
 
 /* ---- beginning and end ---- */
 
-static int begin(struct run *run, struct keeper *keeper)
+static int begin(struct run *run, struct keeper *keeper, char *failure)
 {
-    *run = (struct run){
-        .keeper = keeper, .rested_ns = board_now_ns(), .has_lease = keeper->lease.is_held};
+    *run = (struct run){.keeper = keeper,
+                        .error = failure,
+                        .rested_ns = board_now_ns(),
+                        .has_lease = keeper->lease.is_held};
     const struct backups_watch watch = {.look = look, .reserve = reserve, .context = run};
     char error[BACKUPS_ERROR_BYTES];
     keeper_set_waiting(keeper, true);
     const int rc =
         backups_open(keeper->board->options.config, &watch, &run->backups, error, sizeof(error));
     if (rc != 0) {
-        keeper_fail_run(keeper, error);
+        keeper_fail(keeper, failure, error);
         run->has_failed = true;
         return rc;
     }
-    backups_select(run->backups, keeper->cluster_id);
-    return 0;
+    /* The key may have changed since the poll. */
+    const struct backups_series series = backups_series_of(run->backups, keeper->cluster_id);
+    run->is_interrupted = memcmp(&series, &keeper->series, sizeof(series)) != 0;
+    backups_select(run->backups, series.id);
+    return run->is_interrupted ? ERR_CLOSED : 0;
 }
 
 static enum run_result end(struct run *run, int rc)
@@ -118,12 +127,13 @@ static enum run_result end(struct run *run, int rc)
     /* A destination whose listing omits new objects looks like another process, at every run. */
     enum { OVERTAKEN_MAX = 3 };
     unsigned *overtaken_count = &run->keeper->overtaken_count;
-    *overtaken_count = rc == 0 ? 0 : *overtaken_count + (rc == ERR_BUSY);
+    const bool is_backup = run->error == run->keeper->run_error;
+    *overtaken_count = rc == 0 && is_backup ? 0 : *overtaken_count + (rc == ERR_BUSY);
     const bool may_pass = rc == ERR_BUSY && *overtaken_count < OVERTAKEN_MAX;
     if (rc != 0 && !run->has_failed && (run->is_interrupted || may_pass)) {
         result = RUN_INTERRUPTED;
     } else if (rc != 0 && !run->has_failed) {
-        keeper_fail_run(run->keeper, backups_error(run->backups));
+        keeper_fail(run->keeper, run->error, backups_error(run->backups));
     }
     backups_close(run->backups);
     keeper_set_waiting(run->keeper, false);
@@ -132,27 +142,51 @@ static enum run_result end(struct run *run, int rc)
 
 /* ---- a backup ---- */
 
-/* Returns ERR_NOT_FOUND unless the newest backup is known to cover `index`. Files that it lacks may
- * be back. */
-static int find_unchanged(struct run *run, uint64_t index, struct backups_taken *out)
+static void describe_author(const struct keeper *keeper, struct backups_author *out)
 {
-    const struct backup_success last = run->keeper->memory.success;
-    struct backups_entry *entries = NULL;
-    size_t count = 0;
-    if (last.unix_ms == 0 || last.index != index || last.missing_file_count > 0) {
-        return ERR_NOT_FOUND;
+    struct node_status node;
+    node_get_status(keeper->board->dispatch->node, &node);
+    out->node = keeper->ownership.node;
+    out->is_only_voter =
+        node.raft.role == RAFT_LEADER && (node.raft.voters & (node.raft.voters - 1)) == 0;
+    out->last_index = keeper->memory.own.index;
+    out->tag = keeper->memory.tag;
+    memcpy(out->last_id, keeper->memory.own.id, sizeof(out->last_id));
+    (void)gethostname(out->host, sizeof(out->host));
+}
+
+/* Lists the backups before the read barrier, so that the node has applied all that its own cluster
+ * has put into them. `*own` gets the node's last one, if that is listed. */
+static int look_back(struct run *run, struct backups_author *author, struct backups_entry *own)
+{
+    struct backups_entry *entries;
+    size_t count;
+    const int rc = backups_list(run->backups, &entries, &count);
+    if (rc != 0) {
+        return rc;
     }
-    int rc = backups_list(run->backups, &entries, &count);
-    const struct backups_entry *newest = rc == 0 && count > 0 ? &entries[count - 1] : NULL;
-    const bool is_foreign = run->keeper->ownership.state == OWNERSHIP_DENIED;
-    if (newest != NULL && !newest->is_damaged && newest->is_last_run &&
-        (is_foreign || !newest->is_foreign) && strcmp(newest->id, last.id) == 0) {
-        *out = (struct backups_taken){.is_unchanged = true, .backup = *newest};
-    } else if (rc == 0) {
-        rc = ERR_NOT_FOUND;
+    for (size_t i = 0; i < count; i++) {
+        memcpy(author->seen_id, entries[i].id, sizeof(author->seen_id));
+        if (strcmp(entries[i].id, author->last_id) == 0) {
+            *own = entries[i];
+        }
     }
     free(entries);
-    return rc;
+    struct dispatch_status status = {0};
+    keeper_set_waiting(run->keeper, false);
+    run->is_interrupted = !awaited_read(run->keeper->board->dispatch, &status);
+    return run->is_interrupted ? ERR_CLOSED : 0;
+}
+
+/* True if the node's last backup is known to cover `index`. Files that it lacks may be back. */
+static bool is_unchanged(const struct keeper *keeper, const struct backups_entry *own,
+                         uint64_t index)
+{
+    const struct backup_success *last = &keeper->memory.own;
+    const bool is_sound = own->is_head && !own->is_damaged && !own->has_leftovers &&
+                          own->unix_ms <= clock_wall_ms(clock_system()) + BACKUPS_CLOCK_SKEW_MS;
+    return is_sound && last->index == index && last->missing_file_count == 0 &&
+           (keeper->ownership.state == OWNERSHIP_DENIED || !own->is_foreign);
 }
 
 static int copy_store(struct run *run, uint64_t index, struct store **out)
@@ -170,7 +204,7 @@ static int copy_store(struct run *run, uint64_t index, struct store **out)
         (void)snprintf(cause, sizeof(cause), "the store cannot be copied within the data_dir: %s",
                        error_text(rc));
         keeper->is_short_of_space = rc == ERR_NO_SPACE;
-        keeper_fail_run(keeper, cause);
+        keeper_fail(keeper, run->error, cause);
         run->has_failed = true;
     }
     return rc;
@@ -183,7 +217,8 @@ static uint64_t copy_ms_of(const struct dispatch_options *options)
     return sizes.bytes / COPY_BYTES_PER_MS;
 }
 
-static int store_backup(struct run *run, uint64_t index, struct backups_taken *out)
+static int store_backup(struct run *run, const struct backups_author *author, uint64_t index,
+                        struct backups_taken *out)
 {
     struct keeper *keeper = run->keeper;
     const struct dispatch_options *options = &keeper->board->dispatch->options;
@@ -191,6 +226,7 @@ static int store_backup(struct run *run, uint64_t index, struct backups_taken *o
         .unix_ms = clock_wall_ms(clock_system()),
         .scratch_dir = options->backups->dir->backup_path,
         .files = options->s3,
+        .author = *author,
     };
     /* The store must not wait for the destination, so nothing is polled while it is copied. */
     run->has_failed = !keeper_extend(keeper, copy_ms_of(options));
@@ -209,15 +245,23 @@ static int store_backup(struct run *run, uint64_t index, struct backups_taken *o
     return rc;
 }
 
-enum run_result run_take(struct keeper *keeper, struct backups_taken *out, uint64_t *index)
+enum run_result run_take(struct keeper *keeper, bool ends_histories, struct backups_taken *out,
+                         uint64_t *index)
 {
     const uint64_t begun_ns = board_now_ns();
     struct run run;
-    *index = chat_applied(keeper->board->dispatch->chat);
-    int rc = begin(&run, keeper);
+    struct backups_author author = {.ends_histories = ends_histories};
+    struct backups_entry own = {0};
+    describe_author(keeper, &author);
+    int rc = begin(&run, keeper, keeper->run_error);
     if (rc == 0) {
-        rc = find_unchanged(&run, *index, out);
-        rc = rc == ERR_NOT_FOUND ? store_backup(&run, *index, out) : rc;
+        rc = look_back(&run, &author, &own);
+    }
+    *index = chat_applied(keeper->board->dispatch->chat);
+    if (rc == 0 && !ends_histories && is_unchanged(keeper, &own, *index)) {
+        *out = (struct backups_taken){.is_unchanged = true, .backup = own};
+    } else if (rc == 0) {
+        rc = store_backup(&run, &author, *index, out);
     }
     if (rc == 0 && !out->is_unchanged) {
         atomic_fetch_add(&keeper->board->stored_bytes, out->sent_bytes);
@@ -233,14 +277,56 @@ enum run_result run_take(struct keeper *keeper, struct backups_taken *out, uint6
     return end(&run, rc);
 }
 
+/* ---- verification and pruning ---- */
+
+static void log_finding(void *context, const char *line)
+{
+    log_warn("backups", "the destination of backups has damage; check its disk",
+             LOG_STR("event", "backup_damaged"), LOG_STR("finding", line));
+}
+
+enum run_result run_verify(struct keeper *keeper, unsigned count)
+{
+    struct backups_verified verified;
+    struct run run;
+    int rc = begin(&run, keeper, keeper->verify_error);
+    if (rc == 0) {
+        rc = backups_verify_slices(run.backups, (unsigned)keeper->memory.verification.slice, count,
+                                   log_finding, NULL, &verified);
+    }
+    if (rc == 0) {
+        keeper->verify_error[0] = '\0';
+    }
+    return end(&run, rc);
+}
+
+enum run_result run_repair(struct keeper *keeper)
+{
+    struct backups_verified verified;
+    struct run run;
+    int rc = begin(&run, keeper, keeper->run_error);
+    if (rc == 0) {
+        rc = backups_repair(run.backups, log_finding, NULL, &verified);
+    }
+    if (rc == 0) {
+        log_info("backups", "backups are repaired as far as the live data allows",
+                 LOG_STR("event", "backups_repaired"),
+                 LOG_U64("intact", verified.backup_count - verified.damaged_count),
+                 LOG_U64("damaged", verified.damaged_count));
+    }
+    return end(&run, rc);
+}
+
 enum run_result run_prune(struct keeper *keeper)
 {
     const struct config_backups *config = keeper->board->options.config;
-    const struct backups_keep keep = {
-        .last = config->keep_last, .daily = config->keep_daily, .weekly = config->keep_weekly};
+    const struct backups_keep keep = {.last = config->keep_last,
+                                      .daily = config->keep_daily,
+                                      .weekly = config->keep_weekly,
+                                      .own_id = keeper->memory.own.id};
     struct backups_pruned pruned = {0};
     struct run run;
-    int rc = begin(&run, keeper);
+    int rc = begin(&run, keeper, keeper->run_error);
     if (rc == 0) {
         rc = backups_prune(run.backups, &keep, &pruned);
     }

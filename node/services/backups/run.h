@@ -1,4 +1,4 @@
-/* One backup, or one pruning, on the thread `backups`. Both rest as long as they work. */
+/* One backup, verification or pruning on the thread `backups`. Each rests while the log grows. */
 #ifndef RAFTOGRAM_SERVICES_BACKUPS_RUN_H
 #define RAFTOGRAM_SERVICES_BACKUPS_RUN_H
 
@@ -12,7 +12,12 @@ enum run_result {
 
 /* Backs up at least what is applied now. The destination is written from a copy of the store, so it
  * never holds up the store itself. `*index` is the last log entry that the result covers. */
-enum run_result run_take(struct keeper *keeper, struct backups_taken *out, uint64_t *index);
+enum run_result run_take(struct keeper *keeper, bool ends_histories, struct backups_taken *out,
+                         uint64_t *index);
+/* Reads `count` slices, from the next one on. */
+enum run_result run_verify(struct keeper *keeper, unsigned count);
+/* Follows a backup: see backups_repair(). */
+enum run_result run_repair(struct keeper *keeper);
 enum run_result run_prune(struct keeper *keeper);
 
 #endif

@@ -1,6 +1,7 @@
-/* Waits for a backup to become due or to be requested, and runs it. */
+/* Waits for a backup or a verification to become due or to be requested, and runs it. */
 #include "services/backups/schedule.h"
 
+#include "base/random.h"
 #include "base/thread.h"
 #include "dispatch/awaited.h"
 #include "services/backups/run.h"
@@ -18,14 +19,20 @@
 #define TURN_NS_MAX (2 * NS_PER_S)
 #define LEADER_EXTRA_TURNS 3
 
+struct pause {
+    uint64_t not_before_ns;
+    uint64_t retry_ns;
+};
+
 struct schedule {
     struct board *board;
     struct keeper keeper;
-    uint64_t not_before_ns;
+    struct pause backup;
+    struct pause verification;
+    bool has_verified;     /* since the last backup */
     uint64_t due_since_ns; /* with a free lease; 0: it is not due */
-    uint64_t retry_ns;
-    uint64_t owned_for; /* the last request for which the ownership was taken */
-    bool awaits_trial;  /* a first backup might be that of a copy */
+    uint64_t owned_for;    /* the last request for which the ownership was taken */
+    bool awaits_trial;     /* a first backup might be that of a copy */
     bool wants_prune;
 };
 
@@ -44,6 +51,11 @@ static uint64_t least(uint64_t a, uint64_t b)
 static uint64_t every_ns_of(const struct schedule *schedule)
 {
     return schedule->board->options.config->every_ns;
+}
+
+static uint64_t verify_ms_of(const struct schedule *schedule)
+{
+    return schedule->board->options.config->verify_every_ns / NS_PER_MS;
 }
 
 /* A time in the future comes from a wrong clock, which must not put backups off. */
@@ -70,7 +82,8 @@ static struct requests find_requests(struct board *board)
 static void serve(struct board *board, const struct requests *requests,
                   const struct dispatch_status *status, const struct backups_taken *taken)
 {
-    if (!requests->has_any || (taken == NULL && atomic_load(&board->is_stopping))) {
+    /* Only this thread changes `served`. */
+    if (board->served >= requests->last || (taken == NULL && atomic_load(&board->is_stopping))) {
         return;
     }
     pthread_mutex_lock(&board->lock);
@@ -88,15 +101,33 @@ static void serve(struct board *board, const struct requests *requests,
 
 /* ---- when ---- */
 
-static bool is_due(const struct schedule *schedule, const struct node_status *node)
+static bool is_backup_due(const struct schedule *schedule, const struct node_status *node)
 {
     const struct keeper *keeper = &schedule->keeper;
     const struct backup_memory *memory = &keeper->memory;
     const uint64_t every_ms = every_ns_of(schedule) / NS_PER_MS;
-    return node->is_ready && board_now_ns() >= schedule->not_before_ns &&
-           !(schedule->awaits_trial && keeper->ownership.state == OWNERSHIP_ON_TRIAL) &&
-           distance_ms(memory->attempt_ms) >= least(every_ms, CRASH_PAUSE_MS) &&
-           (memory->success.unix_ms == 0 || distance_ms(memory->success.unix_ms) >= every_ms);
+    const bool is_old =
+        memory->success.unix_ms == 0 || distance_ms(memory->success.unix_ms) >= every_ms;
+    const bool is_repair_due = verify_ms_of(schedule) != 0 && keeper_needs_repair(keeper);
+    const bool is_allowed =
+        node->is_ready && board_now_ns() >= schedule->backup.not_before_ns &&
+        !(schedule->awaits_trial && keeper->ownership.state == OWNERSHIP_ON_TRIAL) &&
+        distance_ms(memory->attempt_ms) >= least(every_ms, CRASH_PAUSE_MS);
+    /* After a contest, the last success in the bucket may be the clone's. */
+    return is_allowed && (is_old || is_repair_due || keeper->ownership.was_contested);
+}
+
+static unsigned count_due_slices(const struct schedule *schedule)
+{
+    return board_now_ns() < schedule->verification.not_before_ns
+               ? 0
+               : verification_count_due(&schedule->keeper.memory.verification,
+                                        verify_ms_of(schedule), clock_wall_ms(clock_system()));
+}
+
+static bool is_due(const struct schedule *schedule, const struct node_status *node)
+{
+    return is_backup_due(schedule, node) || (node->is_ready && count_due_slices(schedule) > 0);
 }
 
 /* How long this node leaves a due backup to others: followers go in the order of their numbers, and
@@ -117,7 +148,9 @@ static uint64_t turn_ns_of(const struct schedule *schedule, const struct node_st
             turns++;
         }
     }
-    const uint64_t turn_ns = least(TURN_NS_MIN + every_ns_of(schedule) / 10, TURN_NS_MAX);
+    const uint64_t verify_ns = schedule->board->options.config->verify_every_ns;
+    const uint64_t every_ns = least(every_ns_of(schedule), verify_ns != 0 ? verify_ns : UINT64_MAX);
+    const uint64_t turn_ns = least(TURN_NS_MIN + every_ns / 10, TURN_NS_MAX);
     return (turns + (is_leader && turns > 0 ? LEADER_EXTRA_TURNS : 0)) * turn_ns;
 }
 
@@ -148,55 +181,121 @@ static void prune(struct schedule *schedule)
     }
 }
 
-/* Backups that take longer than their interval still leave a pause. */
-static void plan_next(struct schedule *schedule, enum run_result result, uint64_t begun_ns)
+/* Work that takes longer than its interval still leaves a pause. */
+static void plan_next(struct pause *pause, bool has_failed, uint64_t begun_ns, uint64_t every_ns)
 {
     const uint64_t now_ns = board_now_ns();
-    const uint64_t doubled_ns = schedule->retry_ns == 0 ? RETRY_NS_MIN : 2 * schedule->retry_ns;
-    schedule->retry_ns = result == RUN_FAILED ? least(doubled_ns, RETRY_NS_MAX) : 0;
-    const uint64_t pause_ns = schedule->retry_ns + (now_ns - begun_ns) / 2;
-    schedule->not_before_ns = now_ns + least(pause_ns, every_ns_of(schedule));
-    schedule->due_since_ns = 0;
+    const uint64_t doubled_ns = pause->retry_ns == 0 ? RETRY_NS_MIN : 2 * pause->retry_ns;
+    pause->retry_ns = has_failed ? least(doubled_ns, RETRY_NS_MAX) : 0;
+    pause->not_before_ns = now_ns + least(pause->retry_ns + (now_ns - begun_ns) / 2, every_ns);
+}
+
+/* The first pass begins with the first backup, or with the last one of 0.2.0. */
+static void plan_verification(struct backup_memory *memory)
+{
+    if (memory->verification.planned_ms == 0) {
+        memory->verification.planned_ms = memory->success.unix_ms;
+    }
+}
+
+static bool can_go_on(const struct keeper *keeper)
+{
+    return keeper->poll_error[0] == '\0' && !keeper->has_new_key &&
+           !atomic_load(&keeper->board->is_stopping);
+}
+
+/* Tells the other nodes, the next process and the board. */
+static void conclude(struct keeper *keeper)
+{
+    if (!atomic_load(&keeper->board->is_stopping)) {
+        keeper_release(keeper);
+    }
+    (void)notes_save_memory(keeper->board->dispatch, &keeper->memory);
+    keeper_publish(keeper);
+}
+
+/* The backup has rewritten what the live data has. Only reading all shows what that has healed. */
+static void repair(struct keeper *keeper)
+{
+    keeper_list(keeper, true);
+    if (keeper->inventory.summary.damaged_count > 0 && keeper_needs_repair(keeper)) {
+        (void)run_repair(keeper);
+    }
+}
+
+static enum run_result store_backup(struct keeper *keeper, bool ends_histories, int64_t begun_ms,
+                                    struct backups_taken *taken)
+{
+    struct backup_memory *memory = &keeper->memory;
+    struct backup_success success = {.unix_ms = begun_ms};
+    memory->attempt_ms = begun_ms;
+    if (memory->tag == 0) {
+        random_bytes(&memory->tag, sizeof(memory->tag));
+    }
+    (void)notes_save_memory(keeper->board->dispatch, memory);
+    keeper->ownership.was_contested = false;
+    const enum run_result result = run_take(keeper, ends_histories, taken, &success.index);
+    if (result == RUN_DONE) {
+        memcpy(success.id, taken->backup.id, sizeof(success.id));
+        success.missing_file_count = taken->missing_file_count;
+        memory->own = success;
+        memory->tag = 0;
+        keeper->run_error[0] = '\0';
+        repair(keeper);
+    } else if (result == RUN_FAILED) {
+        keeper_keep_error(keeper);
+    }
+    return result;
 }
 
 static void take(struct schedule *schedule, const struct requests *requests, int64_t begun_ms)
 {
     struct board *board = schedule->board;
     struct keeper *keeper = &schedule->keeper;
+    struct backup_memory *memory = &keeper->memory;
     const uint64_t begun_ns = board_now_ns();
-    struct backup_success success = {.unix_ms = begun_ms};
     struct backups_taken taken = {0};
     atomic_store(&board->running_since_ns, begun_ns);
-    keeper->memory.attempt_ms = begun_ms;
-    (void)notes_save_memory(board->dispatch, &keeper->memory);
-    const enum run_result result = run_take(keeper, &taken, &success.index);
-    memcpy(success.id, taken.backup.id, sizeof(success.id));
-    success.missing_file_count = taken.missing_file_count;
-    if (result == RUN_DONE) {
-        keeper->run_error[0] = '\0';
-    } else if (result == RUN_FAILED) {
-        keeper_keep_error(keeper);
-    }
+    const enum run_result result =
+        store_backup(keeper, requests->takes_ownership, begun_ms, &taken);
     /* What a failed run has left may be what fills the destination. */
     schedule->wants_prune |= result == RUN_DONE || keeper->run_error[0] != '\0';
-    if (keeper->poll_error[0] == '\0' && !atomic_load(&board->is_stopping)) {
+    if (can_go_on(keeper)) {
         prune(schedule);
     }
     if (result == RUN_DONE) {
-        keeper->memory.success = success;
+        memory->success = memory->own;
+        plan_verification(memory);
     }
-    if (!atomic_load(&board->is_stopping)) {
-        keeper_release(keeper, result == RUN_DONE ? &success : NULL);
+    if (can_go_on(keeper)) {
+        keeper_list(keeper, true);
     }
-    keeper->memory.attempt_ms =
+    memory->attempt_ms =
         result == RUN_INTERRUPTED && atomic_load(&board->is_stopping) ? begun_ms : 0;
-    (void)notes_save_memory(board->dispatch, &keeper->memory);
-    plan_next(schedule, result, begun_ns);
-    keeper_publish(keeper);
+    conclude(keeper);
+    plan_next(&schedule->backup, result == RUN_FAILED || keeper_needs_repair(keeper), begun_ns,
+              every_ns_of(schedule));
     atomic_store(&board->running_since_ns, 0);
     if (result != RUN_INTERRUPTED) {
-        serve(board, requests, NULL, result == RUN_DONE ? &taken : NULL);
+        const bool is_whole =
+            result == RUN_DONE && !inventory_has_lost(&keeper->inventory, taken.backup.id);
+        serve(board, requests, NULL, is_whole ? &taken : NULL);
     }
+}
+
+static void verify(struct schedule *schedule, unsigned count)
+{
+    struct keeper *keeper = &schedule->keeper;
+    const uint64_t begun_ns = board_now_ns();
+    const enum run_result result = run_verify(keeper, count);
+    if (result == RUN_DONE) {
+        keeper_list(keeper, true);
+        verification_advance(&keeper->memory.verification, count, verify_ms_of(schedule),
+                             clock_wall_ms(clock_system()));
+    }
+    conclude(keeper);
+    plan_next(&schedule->verification, result == RUN_FAILED, begun_ns,
+              verify_ms_of(schedule) * NS_PER_MS);
 }
 
 /* A node that is cut off or has diverged would store an old or wrong state as the newest. */
@@ -211,18 +310,48 @@ static bool catch_up(struct schedule *schedule, const struct node_status *node,
         return true;
     }
     serve(schedule->board, requests, &status, NULL);
-    schedule->not_before_ns = board_now_ns() + NS_PER_S;
+    schedule->backup.not_before_ns = board_now_ns() + NS_PER_S;
+    schedule->verification.not_before_ns = schedule->backup.not_before_ns;
     return false;
+}
+
+/* After a poll that has found the lease free. Backups and slices take turns if both are due. */
+static void work(struct schedule *schedule, const struct node_status *node,
+                 const struct requests *requests, int64_t begun_ms)
+{
+    struct keeper *keeper = &schedule->keeper;
+    const unsigned slice_count = count_due_slices(schedule);
+    const bool wants_backup = requests->has_any || is_backup_due(schedule, node);
+    const bool verifies = slice_count > 0 && (!wants_backup || !schedule->has_verified);
+    if (!verifies && !wants_backup) {
+        return;
+    }
+    if (!keeper_acquire(keeper)) {
+        if (keeper->poll_error[0] != '\0') {
+            keeper_keep_error(keeper);
+            plan_next(&schedule->backup, true, board_now_ns(), every_ns_of(schedule));
+            schedule->verification = schedule->backup;
+        }
+        return;
+    }
+    if (verifies) {
+        verify(schedule, slice_count);
+    } else {
+        take(schedule, requests, begun_ms);
+    }
+    schedule->has_verified = verifies;
+    schedule->due_since_ns = 0;
 }
 
 static void step(struct schedule *schedule, const struct node_status *node)
 {
     struct keeper *keeper = &schedule->keeper;
     const struct requests requests = find_requests(schedule->board);
-    const bool is_watched = atomic_load(&schedule->board->wants_poll);
+    const bool is_watched = keeper_is_watched(keeper);
     if (!requests.has_any && keeper_is_poll_due(keeper) && keeper_poll(keeper, false)) {
-        keeper_look_for_damage(keeper, is_watched);
+        plan_verification(&keeper->memory);
         prune(schedule);
+        keeper_list(keeper, is_watched);
     }
     if (!requests.has_any && !has_turn(schedule, node)) {
         return;
@@ -234,17 +363,12 @@ static void step(struct schedule *schedule, const struct node_status *node)
     const bool takes_ownership = requests.takes_ownership && schedule->owned_for < requests.last;
     if (keeper_poll(keeper, takes_ownership)) {
         schedule->owned_for = requests.last;
-        if (!lease_is_free(&keeper->lease)) {
+        if (keeper->listed_ns == 0 && !requests.has_any) {
+            keeper_list(keeper, true); /* another node may have done the repair */
+        } else if (lease_is_free(&keeper->lease)) {
+            work(schedule, node, &requests, begun_ms);
+        } else {
             keeper_rest(keeper, BUSY_PAUSE_NS);
-        } else if (requests.has_any || is_due(schedule, node)) {
-            if (keeper_acquire(keeper)) {
-                take(schedule, &requests, begun_ms);
-                return;
-            }
-            if (keeper->poll_error[0] != '\0') {
-                keeper_keep_error(keeper);
-                plan_next(schedule, RUN_FAILED, board_now_ns());
-            }
         }
     }
     if (keeper->poll_error[0] != '\0') {
@@ -282,7 +406,8 @@ void *schedule_run(void *context)
             }
             continue;
         }
-        if (memcmp(node.cluster_id, keeper->cluster_id, CLUSTER_ID_BYTES) != 0) {
+        if (keeper->has_new_key ||
+            memcmp(node.cluster_id, keeper->cluster_id, CLUSTER_ID_BYTES) != 0) {
             keeper_finish(keeper);
             keeper_init(keeper, board, node.cluster_id);
             /* Only once in a row, so that a node which keeps restarting still takes backups. */

@@ -17,6 +17,31 @@ extern const struct method_row backups_methods[];
 
 /* ---- status and metrics ---- */
 
+/* Under the board's lock. */
+static void describe_series(const struct board *board, struct backups_report *out)
+{
+    Raftogram__V1__BackupsStatus *message = &out->message;
+    const struct series_summary *summary = &board->summary;
+    memcpy(out->series, board->series, sizeof(board->series));
+    out->history_count = summary->history_count;
+    message->series = out->series;
+    message->is_encrypted = board->options.config->key_file[0] != '\0';
+    message->verify_every_ms = board->options.config->verify_every_ns / NS_PER_MS;
+    message->last_verified_unix_ms = board->verified_ms;
+    message->damaged_count = summary->damaged_count;
+    message->histories = out->history_list;
+    const size_t count = summary->history_count > 1 ? summary->history_count : 0;
+    for (size_t i = 0; i < count && i < BACKUPS_HISTORIES_MAX; i++) {
+        const struct backups_entry *head = &summary->heads[i];
+        struct backups_report_history *history = &out->histories[i];
+        history->message = (Raftogram__V1__BackupHistory)RAFTOGRAM__V1__BACKUP_HISTORY__INIT;
+        history->message.backup_id = memcpy(history->backup_id, head->id, sizeof(head->id));
+        history->message.host = memcpy(history->host, head->host, sizeof(head->host));
+        history->message.unix_ms = head->unix_ms;
+        out->history_list[message->n_histories++] = &history->message;
+    }
+}
+
 static void describe(struct board *board, struct backups_report *out)
 {
     Raftogram__V1__BackupsStatus *message = &out->message;
@@ -25,6 +50,7 @@ static void describe(struct board *board, struct backups_report *out)
     const uint64_t silence_ns = board_silence_ns(board);
     *message = (Raftogram__V1__BackupsStatus)RAFTOGRAM__V1__BACKUPS_STATUS__INIT;
     pthread_mutex_lock(&board->lock);
+    describe_series(board, out);
     message->last_success_unix_ms = board->success.unix_ms;
     memcpy(out->backup_id, board->success.id, sizeof(board->success.id));
     memcpy(out->error, board->error, sizeof(out->error));
@@ -85,6 +111,10 @@ void backups_log_silence(struct dispatch *dispatch)
 struct backup_metrics {
     uint64_t success_seconds;
     uint64_t interval_seconds;
+    uint64_t verified_seconds;
+    uint64_t verify_interval_seconds;
+    uint64_t damaged;
+    uint64_t histories;
     uint64_t failures;
     uint64_t stored_bytes;
     bool is_failing;
@@ -99,6 +129,13 @@ static const struct metric metric_rows[] = {
         "When the last run began that stored a backup or found no change; 0 if there was none."),
     ROW(GAUGE, interval_seconds, "backup_interval_seconds",
         "The setting backups.every; 0 without a destination."),
+    ROW(GAUGE, verified_seconds, "backup_last_verified_timestamp_seconds",
+        "When the last complete verification of the kept backups ended; 0 if there was none."),
+    ROW(GAUGE, verify_interval_seconds, "backup_verify_interval_seconds",
+        "The setting backups.verify_every; 0 if nothing is verified."),
+    ROW(GAUGE, damaged, "backup_damaged", "Kept backups that cannot be restored whole."),
+    ROW(GAUGE, histories, "backup_histories",
+        "Histories in the series; more than 1 if a copy of the cluster has written to it too."),
     ROW(FLAG, is_failing, "backup_failing",
         "1 if the last backup has failed or lacks files, or its destination does not respond."),
     ROW(COUNTER, failures, "backup_failures_total",
@@ -118,6 +155,10 @@ static void read_metrics(void *context, void *figures)
     *(struct backup_metrics *)figures = (struct backup_metrics){
         .success_seconds = (uint64_t)report.message.last_success_unix_ms / 1000,
         .interval_seconds = report.message.every_ms / 1000,
+        .verified_seconds = (uint64_t)report.message.last_verified_unix_ms / 1000,
+        .verify_interval_seconds = report.message.verify_every_ms / 1000,
+        .damaged = report.message.damaged_count,
+        .histories = report.history_count,
         .failures = atomic_load(&board->failures),
         .stored_bytes = atomic_load(&board->stored_bytes),
         .is_failing = report.error[0] != '\0',
@@ -172,6 +213,7 @@ static void recall(struct board *board)
     notes_load_memory(board->dispatch, &memory);
     if (memory.series == keeper_series_of(board, meta.cluster_id)) {
         board->success = memory.success;
+        board->verified_ms = memory.verification.completed_ms;
     }
 }
 

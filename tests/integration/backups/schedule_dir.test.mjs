@@ -10,38 +10,12 @@ import { ctl } from '../lib/ctl.mjs';
 import { hang } from '../lib/hang.mjs';
 import { canMount, mountDisk, needs, resizeDisk, unmountDisk } from '../lib/needs.mjs';
 import { metric } from '../lib/prometheus.mjs';
-import { listed, say, section, statusOf, take, untilStatus } from '../lib/schedules.mjs';
+import { change, create, listed, objectsOf, say, section, start, statusOf, statusText, take, untilStatus } from '../lib/schedules.mjs';
 import { compact, filesWith } from '../lib/space.mjs';
 
 const KEEP_TWO = { last: 2, daily: 0, weekly: 0 };
 const MOUNTS = needs(canMount(), 'cannot mount a tmpfs');
 
-async function start(cluster) {
-  cluster.writeConfigs();
-  cluster.startAll();
-  await cluster.leader();
-  for (const node of cluster.nodes) await cluster.ready(node);
-}
-
-// `prepare` runs before the start. Resolves when every node has its first backup, unless that is to fail.
-async function create(t, keys = {}, { size = 1, prepare, fails } = {}) {
-  const cluster = await Cluster.create({ size });
-  t.after(() => cluster.destroy());
-  for (const node of cluster.nodes) node.backups = join(cluster.dir, `backups-${node.id}`);
-  cluster.extra = (node) => section({ dir: node.backups, ...keys });
-  prepare?.(cluster.nodes[0]);
-  await start(cluster);
-  await cluster.client(await cluster.leader()).createChannel({ channelId: 'a' });
-  for (const node of fails ? [] : cluster.nodes) await untilStatus('a first backup', cluster, node, (status) => status.lastBackupId && !status.isRunning);
-  return [cluster, cluster.nodes[0]];
-}
-
-async function change(cluster, node) {
-  await say(cluster, randomBytes(8).toString('hex'));
-  return (await take(cluster, node)).backupId;
-}
-
-const statusText = async (node) => (await ctl(['status', '-addr', node.grpc])).stdout;
 const ownerNote = (node) => readdirSync(node.backups, { recursive: true }).map((name) => join(node.backups, name)).find((path) => /\/node-[0-9a-f]+$/.test(path));
 
 test('without a destination, status says so and backup now names the keys', async (t) => {
@@ -70,11 +44,11 @@ test('the schedule stores changes, prunes, and counts a run without a change as 
 });
 
 test('status does not count a backup that verify has marked as damaged', async (t) => {
-  const [cluster, node] = await create(t);
+  const [cluster, node] = await create(t, { verify_every: 0 });
   const intact = await change(cluster, node);
   const damaged = await change(cluster, node);
   const { lastSuccessUnixMs } = await statusOf(cluster, node);
-  rmSync(join(node.backups, readdirSync(node.backups, { recursive: true }).find((name) => name.endsWith(`${damaged}-index`))));
+  for (const path of objectsOf(node, new RegExp(`${damaged}-index`))) rmSync(path);
   await ctl(['backup', 'verify', '-config', node.configPath], { code: 1 });
   const status = await untilStatus('the damage', cluster, node, ({ error }) => error);
   assert.equal(status.lastBackupId, intact);
@@ -117,9 +91,29 @@ test('a restart keeps the age and the ownership, and takes no backup before its 
   }
   const ids = [await change(cluster, node), await change(cluster, node)];
   await until('the pruning', async () => String(await listed(node)) === String(ids), { every: 500 });
+});
 
-  renameSync(node.backups, `${node.backups}.lost`);
-  await untilStatus('a backup into the emptied folder', cluster, node, (status) => status.lastBackupId && status.lastBackupId !== ids[1]);
+test('an emptied folder counts as an unmounted disk, until that is back or backup own accepts a new one', async (t) => {
+  const [cluster, node] = await create(t, { keep: KEEP_TWO });
+  const disk = `${node.backups}.disk`;
+  const first = await change(cluster, node);
+  renameSync(node.backups, disk);
+  mkdirSync(node.backups);
+  await assert.rejects(change(cluster, node), /not mounted.*backup own/);
+  await cluster.kill(0);
+  await start(cluster);
+  await untilStatus('the error', cluster, node, ({ error }) => /not mounted/.test(error));
+  assert.deepEqual(readdirSync(node.backups), []);
+
+  renameSync(disk, node.backups);
+  await untilStatus('the disk', cluster, node, ({ error, lastBackupId }) => !error && lastBackupId === first);
+  const ids = [await change(cluster, node), await change(cluster, node)];
+  await until('the pruning', async () => String(await listed(node)) === String(ids), { every: 500 });
+
+  renameSync(node.backups, disk);
+  await ctl(['backup', 'own', '-addr', node.grpc]);
+  const { error, lastBackupId } = await statusOf(cluster, node);
+  assert.deepEqual([error, await listed(node)], ['', [lastBackupId]]);
 });
 
 test('a folder in the data_dir works, unless the node empties it', async (t) => {
@@ -263,8 +257,9 @@ test('a moved copy of a data_dir prunes nothing until backup own, which the orig
   assert.deepEqual((await listed(node)).slice(0, 2), ids);
   assert.match(await statusText(twin), /NOT PRUNED.*raftogramctl backup own/);
   assert.equal(await metric(twin, 'raftogram_backup_unowned'), 1);
-  await change(original, node);
-  assert.deepEqual((await listed(node)).filter((id) => ids.includes(id)), [ids[1]]);
+  const shared = await listed(node);
+  const own = [await change(original, node), await change(original, node), await change(original, node)];
+  assert.deepEqual(await listed(node), [...shared, ...own.slice(1)]);
 
   await ctl(['backup', 'own', '-addr', twin.grpc]);
   await untilStatus('the original to give up', original, node, ({ isUnowned }) => isUnowned);
@@ -273,7 +268,7 @@ test('a moved copy of a data_dir prunes nothing until backup own, which the orig
   assert.ok(!(await listed(node)).includes(ids[1]));
 });
 
-test('a moved node without tokens owns its folder again once that is emptied', async (t) => {
+test('a moved node without tokens owns an emptied folder only after backup own', async (t) => {
   const [original, node] = await create(t, {});
   await original.kill(0);
   const moved = await Cluster.create({ size: 1, extra: section({ dir: node.backups }) });
@@ -284,6 +279,8 @@ test('a moved node without tokens owns its folder again once that is emptied', a
   await start(moved);
   await untilStatus('a backup', moved, twin, (status) => status.isUnowned && status.lastBackupId && !status.isRunning);
   renameSync(node.backups, `${node.backups}.old`);
+  await assert.rejects(take(moved, twin), /not mounted/);
+  await take(moved, twin, { takeOwnership: true });
   await untilStatus('the ownership', moved, twin, (status) => !status.isUnowned);
   await moved.kill(0); // it writes into the original's directory
 });

@@ -11,10 +11,7 @@ import { Cluster, runDaemon } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { BUILD, ROOT } from '../lib/paths.mjs';
 import { S3Server, needsS3 } from '../lib/s3.mjs';
-import { bucketOf, listed, say, section, take, untilStatus } from '../lib/schedules.mjs';
-
-const run = (node, args, options) => ctl(['backup', ...args, '-config', node.configPath], options);
-const json = async (node, args, options) => JSON.parse((await run(node, [...args, '-o', 'json'], options)).stdout);
+import { bucketOf, listed, offline as run, offlineJson as json, say, section, take, untilStatus } from '../lib/schedules.mjs';
 
 async function create(t, extra) {
   const cluster = await Cluster.create({ size: 1 });
@@ -44,7 +41,7 @@ async function restore(t, file, extra) {
 }
 
 test('a series in a directory', async (t) => {
-  const [cluster, node] = await create(t, ({ dir }) => section({ dir: join(dir, 'backups') }));
+  const [cluster, node] = await create(t, ({ dir }) => section({ dir: join(dir, 'backups'), verify_every: 0 }));
   const [dir, file] = ['backups', 'fetched'].map((name) => join(cluster.dir, name));
   const message = { channelId: 'a', payload: Buffer.from('once'), clientMessageId: 'first' };
   const chunks = () => readdirSync(dir, { recursive: true }).filter((name) => name.includes('/data/')).map((name) => join(dir, name));

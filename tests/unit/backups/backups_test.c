@@ -1,289 +1,9 @@
 /* A series of backups in a real directory, with its lock and, as in a bucket, without. */
+#include "backups_testing.h"
+
 #include "backup/backup_limit.h"
-#include "backups/fetch.h"
-#include "backups/index.h"
-#include "backups/prune.h"
-#include "base/check.h"
 #include "base/checksum.h"
-#include "base/errors.h"
-#include "lib/scratch.h"
-#include "lib/store_batches.h"
-#include "lib/store_digest.h"
 #include "store/copy.h"
-#include "store/lmdb.h"
-
-#include <ftw.h>
-#include <glob.h>
-#include <sys/stat.h>
-
-#define DAY_MS INT64_C(86400000)
-#define STATES_MAX 1024
-
-struct node {
-    struct store *store;
-    struct store_batches batches;
-};
-
-static struct {
-    char dir[64];
-    struct config_backups config;
-    bool has_locks;
-    struct node nodes[2];
-    struct backups *backups; /* its operations go through step() */
-    struct backups *other;
-    struct destination_ops real, faulty, plain;
-    int countdown; /* operations until `then`; -1: never */
-    void (*then)(void);
-    bool is_dead;
-    uint64_t read_bytes;
-    uint64_t space_bytes;
-    int64_t now_ms;
-    size_t state_count;
-    struct {
-        uint64_t index, digest;
-    } states[STATES_MAX];
-} bench;
-
-/* ---- a destination that fails ---- */
-
-static void die(void)
-{
-    bench.is_dead = true;
-}
-
-/* A dying process does half of its last batch, and tears the last object of that. */
-static int step(struct destination *destination, struct batch *batch,
-                int (*operation)(struct destination *, struct batch *))
-{
-    const bool was_dead = bench.is_dead;
-    const int countdown = bench.countdown;
-    bench.countdown -= countdown >= 0 ? 1 : 0;
-    if (countdown == 0) {
-        bench.then();
-    }
-    if (bench.is_dead && !was_dead && operation != NULL) {
-        struct batch part = *batch;
-        part.count = (batch->count + 1) / 2;
-        part.items[part.count - 1].data.size /= 2;
-        assert_int_equal(operation(destination, &part), 0);
-    }
-    return bench.is_dead ? ERR_IO : 0;
-}
-
-static int put(struct destination *destination, struct batch *batch)
-{
-    const int rc = step(destination, batch, bench.real.put);
-    return rc == 0 ? bench.real.put(destination, batch) : rc;
-}
-
-static int get(struct destination *destination, struct batch *batch)
-{
-    for (size_t i = 0; i < batch->count; i++) {
-        bench.read_bytes += batch->items[i].size;
-    }
-    const int rc = step(destination, batch, NULL);
-    return rc == 0 ? bench.real.get(destination, batch) : rc;
-}
-
-static int remove_objects(struct destination *destination, struct batch *batch)
-{
-    const int rc = step(destination, batch, bench.real.remove);
-    return rc == 0 ? bench.real.remove(destination, batch) : rc;
-}
-
-static int list(struct destination *destination, const char *folder, listed_fn each, void *context)
-{
-    const int rc = step(destination, NULL, NULL);
-    return rc == 0 ? bench.real.list(destination, folder, each, context) : rc;
-}
-
-static int reserve(void *context, uint64_t bytes)
-{
-    if (bytes > bench.space_bytes) {
-        return ERR_NO_SPACE;
-    }
-    bench.space_bytes -= bytes;
-    return 0;
-}
-
-/* ---- the bench ---- */
-
-static void open_node(struct node *node, const char *name, size_t channels, bool is_plain)
-{
-    char path[128], error[256];
-    (void)snprintf(path, sizeof(path), "%s/%s", bench.dir, name);
-    const struct store_lmdb_options options = {.dir = path, .map_bytes_max = 256 << 20};
-    assert_int_equal(store_lmdb_open(&options, &node->store, error, sizeof(error)), 0);
-    store_batches_init(&node->batches, 7, channels);
-    node->batches.is_plain = is_plain;
-    node->batches.message_bytes_max = 200;
-}
-
-static void change(struct node *node, size_t messages, size_t values)
-{
-    const struct store_batch *batch = store_batches_next(&node->batches, messages, values);
-    assert_int_equal(node->store->ops->commit(node->store, batch), 0);
-}
-
-static int set_up(void **state)
-{
-    char error[256];
-    memset(&bench, 0, sizeof(bench));
-    bench.has_locks = *state != NULL;
-    bench.countdown = -1;
-    bench.space_bytes = UINT64_MAX;
-    scratch_make_dir(bench.dir, sizeof(bench.dir), "backups");
-    (void)snprintf(bench.config.dir, sizeof(bench.config.dir), "%s/to/here", bench.dir);
-    const struct backups_watch watch = {.reserve = reserve};
-    assert_int_equal(backups_open(&bench.config, &watch, &bench.backups, error, sizeof(error)), 0);
-    assert_int_equal(backups_open(&bench.config, NULL, &bench.other, error, sizeof(error)), 0);
-    bench.plain = bench.real = *bench.backups->destination->ops;
-    bench.plain.lock = bench.has_locks ? bench.real.lock : NULL;
-    bench.faulty = bench.plain;
-    bench.faulty.put = put;
-    bench.faulty.get = get;
-    bench.faulty.remove = remove_objects;
-    bench.faulty.list = list;
-    bench.backups->destination->ops = &bench.faulty;
-    bench.other->destination->ops = &bench.plain;
-    return 0;
-}
-
-static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *place)
-{
-    return remove(path);
-}
-
-static int tear_down(void **state)
-{
-    backups_close(bench.backups);
-    backups_close(bench.other);
-    for (size_t i = 0; i < 2 && bench.nodes[i].store != NULL; i++) {
-        bench.nodes[i].store->ops->close(bench.nodes[i].store);
-        store_batches_finish(&bench.nodes[i].batches);
-    }
-    return nftw(bench.dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS);
-}
-
-static int try_take(struct backups *backups, struct node *node, struct backups_taken *out)
-{
-    struct store_meta meta;
-    assert_true(bench.state_count < STATES_MAX);
-    assert_int_equal(store_digest(node->store, &bench.states[bench.state_count].digest, &meta), 0);
-    bench.states[bench.state_count++].index = meta.applied_index;
-    backups_select(bench.other, meta.cluster_id);
-    const struct backups_source source = {
-        .store = node->store, .unix_ms = ++bench.now_ms, .scratch_dir = bench.dir};
-    return backups_take(backups, &source, out);
-}
-
-static struct backups_taken take(struct backups *backups, struct node *node)
-{
-    struct backups_taken taken;
-    if (try_take(backups, node, &taken) != 0) {
-        fail_msg("%s", backups_error(backups));
-    }
-    return taken;
-}
-
-static struct backups_pruned prune(struct backups *backups)
-{
-    struct backups_pruned pruned;
-    assert_int_equal(backups_prune(backups, &(struct backups_keep){.last = 1}, &pruned), 0);
-    return pruned;
-}
-
-static void ignore(void *context, const char *line)
-{
-}
-
-static uint64_t count_damaged(struct backups *backups)
-{
-    struct backups_verified verified;
-    assert_int_equal(backups_verify(backups, ignore, NULL, &verified), 0);
-    return verified.damaged_count;
-}
-
-/* Fetches a backup, and compares all that it answers with what the store did. */
-static int try_restore(const struct backups_entry *entry)
-{
-    char path[128], error[BACKUP_ERROR_BYTES_MAX];
-    (void)snprintf(path, sizeof(path), "%s/fetched", bench.dir);
-    const int fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    struct backup_info info;
-    const int rc = backups_fetch(bench.other, entry->id, fd, bench.dir, &info);
-    close(fd);
-    if (rc != 0) {
-        return rc;
-    }
-    struct backup_file file;
-    struct store *store;
-    struct store_meta meta;
-    uint64_t digest;
-    assert_int_equal(backup_open(fs_posix(), path, &file, error, sizeof(error)), 0);
-    assert_int_equal(backup_check_chunks(&file, NULL, error, sizeof(error)), 0);
-    assert_int_equal(backup_check_rows(&file, NULL, error, sizeof(error)), 0);
-    assert_int_equal(file.info.state_hash, entry->state_hash);
-    assert_int_equal(backup_open_store(&file, &store, error, sizeof(error)), 0);
-    assert_int_equal(store_digest(store, &digest, &meta), 0);
-    store->ops->close(store);
-    backup_close(&file);
-    size_t i = 0;
-    while (i < bench.state_count && bench.states[i].index != meta.applied_index) {
-        i++;
-    }
-    assert_true(i < bench.state_count);
-    assert_int_equal(digest, bench.states[i].digest);
-    return 0;
-}
-
-static size_t restore_all(void)
-{
-    struct backups_entry *entries;
-    size_t count;
-    assert_int_equal(backups_list(bench.other, &entries, &count), 0);
-    for (size_t i = 0; i < count; i++) {
-        if (try_restore(&entries[i]) != 0) {
-            fail_msg("%s", backups_error(bench.other));
-        }
-    }
-    free(entries);
-    return count;
-}
-
-static glob_t find(const char *pattern)
-{
-    char path[CONFIG_PATH_BYTES_MAX + 64];
-    glob_t found = {0};
-    (void)snprintf(path, sizeof(path), "%s/*/%s", bench.config.dir, pattern);
-    (void)glob(path, 0, NULL, &found);
-    return found;
-}
-
-static uint64_t stored_bytes(void)
-{
-    glob_t found = find("*/*");
-    uint64_t bytes = 0;
-    for (size_t i = 0; i < found.gl_pathc; i++) {
-        struct stat status;
-        assert_int_equal(stat(found.gl_pathv[i], &status), 0);
-        assert_int_equal(status.st_mode & 0777, 0600);
-        bytes += (uint64_t)status.st_size;
-    }
-    globfree(&found);
-    return bytes;
-}
-
-static struct node *start(size_t channels, size_t batches, size_t messages, bool is_plain)
-{
-    open_node(&bench.nodes[0], "a", channels, is_plain);
-    for (size_t i = 0; i < batches; i++) {
-        change(&bench.nodes[0], messages, 20);
-    }
-    return &bench.nodes[0];
-}
-
-/* ---- tests ---- */
 
 static void test_every_state_comes_back_with_its_trims_and_client_ids(void **state)
 {
@@ -394,7 +114,7 @@ static void assert_recovers(struct node *node)
     assert_int_equal(restore_all(), 1);
     assert_int_equal(stored_bytes(), taken.total_bytes);
     glob_t found = find("catalog/*");
-    assert_in_range(found.gl_pathc, 4, 5); /* a kill may have come before the second `done` */
+    assert_in_range(found.gl_pathc, 7, 8); /* a kill may have come before the second `done` */
     globfree(&found);
 }
 
@@ -538,16 +258,15 @@ static void test_an_index_of_terabytes_is_read_back(void **state)
     }
     struct buf data = {0};
     index_encode(&index, &data);
-    struct run run = {.id = index.run, .index_bytes = data.size};
-    char key[KEY_BYTES];
+    struct run run = {.id = index.run};
     backups_select(bench.backups, (const uint8_t *)"0123456789abcdef");
-    run_write_key(bench.backups, &run, RUN_INDEX, key);
-    assert_int_equal(series_put(bench.backups, key, buf_bytes(&data), false), 0);
+    assert_int_equal(part_write(bench.backups, &run, RUN_INDEX, &data), 0);
     assert_int_equal(index_read(bench.backups, &run, &back), 0);
     assert_int_equal(back.chunks.count, index.chunks.count);
     index_finish(&back);
 
-    run.index_bytes = INDEX_BYTES_MAX; /* a listing that lies */
+    run.sizes[RUN_INDEX][1] = 0;
+    run.sizes[RUN_INDEX][0] = INDEX_BYTES_MAX; /* a listing that lies */
     bench.read_bytes = 0;
     assert_int_equal(index_read(bench.backups, &run, &back), ERR_CORRUPT);
     assert_true(bench.read_bytes <= data.size + BATCH_BYTES);
@@ -616,18 +335,6 @@ static void test_a_full_disk_gets_its_space_back(void **state)
     assert_int_equal(restore_all(), 1);
 }
 
-static void flip(const char *path)
-{
-    const int fd = open(path, O_RDWR | O_CLOEXEC);
-    CHECK(fd >= 0);
-    const off_t middle = lseek(fd, 0, SEEK_END) / 2;
-    uint8_t byte;
-    assert_int_equal(pread(fd, &byte, 1, middle), 1);
-    byte ^= 0x55;
-    assert_int_equal(pwrite(fd, &byte, 1, middle), 1);
-    close(fd);
-}
-
 static void test_the_next_backup_repairs_what_verify_found(void **state)
 {
     struct node *node = start(3, 2, 300, false);
@@ -654,7 +361,8 @@ static void test_a_backup_with_a_damaged_index_is_replaced(void **state)
 {
     struct node *node = start(3, 2, 300, false);
     (void)take(bench.backups, node);
-    glob_t found = find("catalog/*-index");
+    glob_t found = find("catalog/*-index*");
+    flip(found.gl_pathv[1]);
     flip(found.gl_pathv[0]);
     globfree(&found);
     const uint64_t before = stored_bytes();
@@ -673,7 +381,7 @@ static void test_a_newer_format_is_refused_and_left_alone(void **state)
     struct backups_taken taken = take(bench.backups, node);
     struct backups_pruned pruned;
     char key[KEY_BYTES];
-    series_write_key(bench.other, "catalog", "v2-anything", key);
+    series_write_key(bench.other, "catalog", "v3-anything", key);
     assert_int_equal(series_put(bench.other, key, bytes_of_text(""), false), 0);
     assert_int_equal(try_take(bench.other, node, &taken), ERR_VERSION);
     assert_int_equal(backups_prune(bench.other, &(struct backups_keep){0}, &pruned), ERR_VERSION);
@@ -703,10 +411,12 @@ static void assert_keeps(struct backups_keep keep, const int *days, const char *
     char result[17] = "";
     const struct catalog catalog = {.runs = runs, .count = strlen(kinds)};
     for (size_t i = 0; i < catalog.count; i++) {
-        runs[i] = (struct run){.id = i + 1,
-                               .has = {true, true, true, kinds[i] == 'd'},
-                               .unix_ms = (uint64_t)(days[i] * DAY_MS) + i,
-                               .is_foreign = kinds[i] == 'f'};
+        runs[i] = (struct run){
+            .id = i + 1,
+            .has = {[RUN_CLAIM] = true, [RUN_DONE] = true, [RUN_DAMAGED] = kinds[i] == 'd'},
+            .is_head = i + 1 == catalog.count,
+            .unix_ms = (uint64_t)(days[i] * DAY_MS) + i,
+            .is_foreign = kinds[i] == 'f'};
     }
     keep_choose(&catalog, &keep, is_kept);
     for (size_t i = 0; i < catalog.count; i++) {
@@ -734,8 +444,14 @@ static void test_keep_counts_backups_and_not_time(void **state)
     assert_keeps((struct backups_keep){.daily = 4}, two_clocks, "iiiiiii", "++---++");
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
-#define LOCKED(name) cmocka_unit_test_prestate_setup_teardown(name, set_up, tear_down, &bench)
+static void test_a_wrong_date_does_not_outlast_a_pruning_by_time(void **state)
+{
+    const struct backups_keep keep = {.last = 9, .before_ms = 10 * DAY_MS, .now_ms = 20 * DAY_MS};
+    assert_keeps(keep, (const int[]){5, 9000, 11, 12}, "iiii", "--++");
+    assert_keeps(keep, (const int[]){5, 15, 11, 12}, "iiii", "--++");
+    assert_keeps(keep, (const int[]){5, 9000, 9001, 6}, "iiii", "---+");
+    assert_keeps(keep, (const int[]){11, 9000, 0, 12}, "iiii", "++-+");
+}
 
 int main(void)
 {
@@ -748,6 +464,7 @@ int main(void)
         TEST(test_chosen_keys_make_no_tiny_chunks),
         TEST(test_a_kill_at_any_operation_loses_nothing),
         LOCKED(test_a_kill_at_any_operation_loses_nothing),
+        ENCRYPTED(test_an_interrupted_backup_is_continued),
         TEST(test_a_second_writer_at_any_operation_damages_nothing),
         TEST(test_a_pruning_at_any_operation_damages_nothing),
         TEST(test_a_pruning_spares_the_base_of_a_later_run),
@@ -763,6 +480,7 @@ int main(void)
         TEST(test_a_backup_with_a_damaged_index_is_replaced),
         TEST(test_a_newer_format_is_refused_and_left_alone),
         TEST(test_notes_are_replaced_whole),
+        cmocka_unit_test(test_a_wrong_date_does_not_outlast_a_pruning_by_time),
         cmocka_unit_test(test_keep_counts_backups_and_not_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

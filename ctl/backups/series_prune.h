@@ -1,0 +1,10 @@
+/* raftogramctl backup prune. */
+#ifndef RAFTOGRAM_CTL_SERIES_PRUNE_H
+#define RAFTOGRAM_CTL_SERIES_PRUNE_H
+
+#include "cli/arguments.h"
+
+/* Returns an exit code. */
+int series_prune(struct cluster *cluster, const struct arguments *arguments);
+
+#endif

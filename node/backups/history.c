@@ -1,0 +1,275 @@
+/* Writes origins, and compares them with a store. */
+#include "backups/history.h"
+
+#include "base/bytes_reader.h"
+#include "base/errors.h"
+
+/* ---- the encoding ---- */
+
+static void origin_encode(const struct origin *origin, struct buf *out)
+{
+    buf_append_u64(out, origin->parent);
+    buf_append_u64(out, origin->node);
+    buf_append_u64(out, origin->tag);
+    buf_append(out, origin->host, sizeof(origin->host) - 1);
+    buf_append_byte(out, origin->witness_count);
+    for (size_t i = 0; i < origin->witness_count; i++) {
+        const struct witness *witness = &origin->witnesses[i];
+        buf_append_u64(out, witness->channel_number);
+        buf_append_u64(out, witness->sequence);
+        buf_append_u64(out, (uint64_t)witness->timestamp_ms);
+        buf_append_u16(out, witness->id_size);
+        buf_append(out, witness->id, witness->id_size);
+    }
+}
+
+int origin_decode(struct bytes data, struct origin *out)
+{
+    struct bytes_reader reader = bytes_reader_of(data);
+    struct origin origin = {0};
+    part_take(&reader, &origin.parent, sizeof(origin.parent));
+    part_take(&reader, &origin.node, sizeof(origin.node));
+    part_take(&reader, &origin.tag, sizeof(origin.tag));
+    part_take(&reader, origin.host, sizeof(origin.host) - 1);
+    part_take(&reader, &origin.witness_count, sizeof(origin.witness_count));
+    reader.failed |= origin.witness_count > ORIGIN_WITNESSES_MAX;
+    for (size_t i = 0; i < origin.witness_count && !reader.failed; i++) {
+        struct witness *witness = &origin.witnesses[i];
+        part_take(&reader, &witness->channel_number, sizeof(witness->channel_number));
+        part_take(&reader, &witness->sequence, sizeof(witness->sequence));
+        part_take(&reader, &witness->timestamp_ms, sizeof(witness->timestamp_ms));
+        part_take(&reader, &witness->id_size, sizeof(witness->id_size));
+        reader.failed |= witness->id_size == 0 || witness->id_size > sizeof(witness->id);
+        part_take(&reader, witness->id, witness->id_size);
+    }
+    if (reader.failed) {
+        return ERR_CORRUPT;
+    }
+    for (char *at = origin.host; *at != '\0'; at++) {
+        if (*at <= ' ' || *at > '~' || *at == '"' || *at == '\\') {
+            *at = '?';
+        }
+    }
+    *out = origin;
+    return 0;
+}
+
+/* `out` is zeroed for a backup of 0.2.0, which has no origin, and for a damaged one. */
+static int origin_read(struct backups *backups, const struct run *run, struct origin *out)
+{
+    struct buf data = {0};
+    *out = (struct origin){0};
+    int rc = part_read(backups, run, RUN_ORIGIN, &data);
+    if (rc == 0) {
+        rc = origin_decode(buf_bytes(&data), out);
+    }
+    buf_finish(&data);
+    return rc == ERR_CORRUPT ? 0 : rc;
+}
+
+int history_describe(struct backups *backups, const struct run *run, struct backups_entry *entry)
+{
+    struct origin origin;
+    const int rc = origin_read(backups, run, &origin);
+    memcpy(entry->host, origin.host, sizeof(entry->host));
+    if (origin.parent != 0) {
+        run_write_id(origin.parent, entry->parent);
+    }
+    return rc;
+}
+
+/* ---- witnesses ---- */
+
+/* Gives 0 for a message that was trimmed. */
+static int read_timestamp(const struct store_ops *ops, struct store_read *read,
+                          const struct store_channel *channel, uint64_t sequence, int64_t *out)
+{
+    struct store_extent extent = {0};
+    const bool is_there = !channel->state.is_deleted && sequence > channel->state.trimmed_sequence;
+    const int rc = is_there ? ops->next_extent(read, channel->number, sequence - 1, &extent) : 0;
+    *out = extent.timestamp_ms;
+    return rc;
+}
+
+static void keep_latest(struct origin *origin, const struct witness *witness)
+{
+    if (origin->witness_count < ORIGIN_WITNESSES_MAX) {
+        origin->witnesses[origin->witness_count++] = *witness;
+        return;
+    }
+    struct witness *oldest = &origin->witnesses[0];
+    for (size_t i = 1; i < ORIGIN_WITNESSES_MAX; i++) {
+        if (origin->witnesses[i].timestamp_ms < oldest->timestamp_ms) {
+            oldest = &origin->witnesses[i];
+        }
+    }
+    if (witness->timestamp_ms > oldest->timestamp_ms) {
+        *oldest = *witness;
+    }
+}
+
+static int find_witnesses(const struct store_ops *ops, struct store_read *read,
+                          struct origin *origin)
+{
+    for (struct witness witness = {0};; keep_latest(origin, &witness)) {
+        struct store_channel channel;
+        int rc =
+            ops->seek_channel(read, (struct bytes){witness.id, witness.id_size}, true, &channel);
+        if (rc != 0) {
+            return rc == ERR_NOT_FOUND ? 0 : rc;
+        }
+        if (channel.id.size > sizeof(witness.id)) {
+            return ERR_CORRUPT;
+        }
+        witness.channel_number = channel.number;
+        witness.sequence = channel.state.last_sequence;
+        witness.id_size = (uint16_t)channel.id.size;
+        memcpy(witness.id, channel.id.data, channel.id.size);
+        rc = read_timestamp(ops, read, &channel, witness.sequence, &witness.timestamp_ms);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+}
+
+int history_write_origin(struct backups *backups, const struct backups_source *source,
+                         struct store_read *read, struct run *run, uint64_t parent)
+{
+    struct origin origin = {
+        .parent = parent, .node = source->author.node, .tag = source->author.tag};
+    memcpy(origin.host, source->author.host, sizeof(origin.host));
+    int rc = find_witnesses(source->store->ops, read, &origin);
+    if (rc == 0) {
+        struct buf data = {0};
+        origin_encode(&origin, &data);
+        rc = part_write(backups, run, RUN_ORIGIN, &data);
+        buf_finish(&data);
+    }
+    return rc;
+}
+
+/* ---- which head a store continues ---- */
+
+struct choice {
+    struct backups *backups;
+    const struct backups_author *author;
+    const struct store_ops *ops;
+    struct store_read *read;
+    uint64_t index;         /* that the store has applied */
+    uint64_t last_id;       /* of the author */
+    const struct run *last; /* NULL unless that is listed */
+};
+
+/* A deleted channel keeps its row and its sequences. One that is made private leaves a row with a
+ * later number. */
+static int check_witness(const struct choice *choice, const struct run *head,
+                         const struct witness *witness, bool *has_had)
+{
+    struct store_channel channel;
+    int rc = choice->ops->get_channel(choice->read, (struct bytes){witness->id, witness->id_size},
+                                      &channel);
+    *has_had = false;
+    if (rc != 0) {
+        return rc == ERR_NOT_FOUND ? 0 : rc;
+    }
+    if (channel.number != witness->channel_number) {
+        *has_had = channel.state.is_deleted || channel.number > head->log_index;
+    } else if (channel.state.last_sequence >= witness->sequence) {
+        int64_t timestamp_ms;
+        rc = read_timestamp(choice->ops, choice->read, &channel, witness->sequence, &timestamp_ms);
+        *has_had = timestamp_ms == 0 || timestamp_ms == witness->timestamp_ms;
+    }
+    return rc;
+}
+
+/* A single voter remembers its own backups. One of several may have had its disk rolled back, and
+ * caught up since. Ids on another disk say nothing, so there the log index has to agree. */
+static bool is_of_namesake(const struct choice *choice, const struct run *head,
+                           const struct origin *origin)
+{
+    const struct backups_author *author = choice->author;
+    const bool is_later = choice->last_id != 0 && head->id > choice->last_id &&
+                          (choice->last != NULL || head->log_index >= author->last_index);
+    return author->is_only_voter && origin->node == author->node && is_later &&
+           origin->tag != author->tag;
+}
+
+static int check_head(const struct choice *choice, const struct run *head, bool *is_continued)
+{
+    struct origin origin;
+    int rc = origin_read(choice->backups, head, &origin);
+    if (rc != 0) {
+        return rc;
+    }
+    const bool is_ahead = head->log_index > choice->index;
+    const bool may_be_ours = choice->last == NULL || choice->last->history == head->history;
+    const bool is_namesake = origin.node != 0 && origin.node == choice->author->node;
+    if (is_ahead && may_be_ours && !is_namesake && head->id > run_id_of(choice->author->seen_id)) {
+        return ERR_BUSY;
+    }
+    *is_continued = !is_ahead && !is_of_namesake(choice, head, &origin);
+    for (size_t i = 0; i < origin.witness_count && *is_continued && rc == 0; i++) {
+        rc = check_witness(choice, head, &origin.witnesses[i], is_continued);
+    }
+    return rc;
+}
+
+/* A copy that nobody has written to contradicts nothing, so several heads may fit. */
+static int find_head(const struct choice *choice, const struct catalog *catalog,
+                     const struct run **out)
+{
+    for (size_t i = 0; i < catalog->count; i++) {
+        const struct run *head = &catalog->runs[i];
+        bool is_continued = false;
+        const int rc = head->is_head ? check_head(choice, head, &is_continued) : 0;
+        if (rc != 0) {
+            return rc;
+        }
+        if (is_continued && choice->last != NULL && choice->last->history == head->history) {
+            *out = head;
+            break;
+        }
+        if (is_continued && (*out == NULL || head->log_index >= (*out)->log_index)) {
+            *out = head;
+        }
+    }
+    return 0;
+}
+
+int history_choose(struct backups *backups, const struct catalog *catalog,
+                   const struct backups_source *source, struct store_read *read, struct run *run,
+                   uint64_t *parent)
+{
+    struct store_meta meta;
+    int rc = source->store->ops->read_meta(read, &meta);
+    if (rc != 0) {
+        return rc;
+    }
+    const uint64_t last_id = run_id_of(source->author.last_id);
+    const struct run *last = catalog_find(catalog, last_id);
+    const struct choice choice = {
+        .backups = backups,
+        .author = &source->author,
+        .ops = source->store->ops,
+        .read = read,
+        .index = meta.applied_index,
+        .last_id = last_id,
+        .last = last != NULL && run_is_backup(last) ? last : NULL,
+    };
+    const struct run *head = NULL;
+    rc = find_head(&choice, catalog, &head);
+    if (rc != 0) {
+        return rc;
+    }
+    const bool has_others = catalog->history_count > (head != NULL ? 1 : 0);
+    *parent = head != NULL ? head->id : last_id;
+    run->epoch = catalog->epoch;
+    if (has_others && source->author.ends_histories) {
+        run->epoch = run->id;
+    } else if (head != NULL) {
+        run->label = head->history;
+    } else if (has_others) {
+        run->label = run->id;
+    }
+    return 0;
+}

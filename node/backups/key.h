@@ -1,0 +1,28 @@
+/* The key of an encrypted series, and the digests that names and checksums are made of. */
+#ifndef RAFTOGRAM_BACKUPS_KEY_H
+#define RAFTOGRAM_BACKUPS_KEY_H
+
+#include "backups/age.h"
+
+#define KEY_DIGEST_BYTES 32
+
+/* The numbers are stored. */
+enum key_purpose { KEY_FOR_SERIES = 0, KEY_FOR_CHUNKS = 1, KEY_FOR_CATALOG = 2, KEY_PURPOSES };
+
+struct series_key {
+    struct age_identity identity;
+    uint8_t mac_keys[KEY_PURPOSES][KEY_DIGEST_BYTES];
+};
+
+/* Errors: those of age_read_identity(). */
+int key_read(const char *path, struct series_key *out, char *error, size_t error_size);
+/* HMAC-SHA256 of `context`, whose size the purpose fixes, and `data`. If `key` is NULL, the SHA-256
+ * of `data` alone. */
+void key_digest(const struct series_key *key, enum key_purpose purpose, struct bytes context,
+                struct bytes data, uint8_t out[KEY_DIGEST_BYTES]);
+/* Replaces `data` by its age file, unless `key` is NULL. Errors: ERR_NOMEM. */
+int key_encrypt(const struct series_key *key, struct buf *data);
+/* The way back. Errors: ERR_CORRUPT, ERR_NOMEM. */
+int key_decrypt(const struct series_key *key, struct buf *data);
+
+#endif

@@ -1,0 +1,93 @@
+/* What a series has, for the callers of this module. */
+#include "backups/history.h"
+#include "backups/index.h"
+#include "base/checksum.h"
+#include "base/errors.h"
+
+#include <stdlib.h>
+
+enum origins { ORIGINS_NONE, ORIGINS_OF_HEADS, ORIGINS_ALL };
+
+static int describe_all(struct backups *backups, const struct catalog *catalog,
+                        enum origins origins, struct backups_entry *entries, size_t *count)
+{
+    int rc = 0;
+    for (size_t i = 0; i < catalog->count && rc == 0; i++) {
+        const struct run *run = &catalog->runs[i];
+        if (!run_is_backup(run)) {
+            continue;
+        }
+        struct backups_entry *entry = &entries[(*count)++];
+        *entry = run_describe(run);
+        entry->has_leftovers = !run_is_backup(&catalog->runs[catalog->count - 1]);
+        const bool is_readable = !run->is_encrypted || backups->key != NULL;
+        const bool is_rival = run->is_head && catalog->history_count > 1;
+        if (is_readable && origins >= (is_rival ? ORIGINS_OF_HEADS : ORIGINS_ALL)) {
+            rc = history_describe(backups, run, entry);
+        }
+    }
+    return rc;
+}
+
+static int list(struct backups *backups, enum origins origins, struct backups_entry **out,
+                size_t *count)
+{
+    series_begin(backups);
+    backups->accepts_unencrypted = true;
+    struct catalog catalog = {0};
+    struct backups_entry *entries = NULL;
+    size_t found = 0;
+    int rc = catalog_read(backups, &catalog);
+    if (rc == 0) {
+        entries = calloc(catalog.count + 1, sizeof(*entries));
+        rc =
+            entries != NULL ? describe_all(backups, &catalog, origins, entries, &found) : ERR_NOMEM;
+    }
+    if (rc == 0) {
+        *out = entries;
+        *count = found;
+    } else {
+        free(entries);
+    }
+    catalog_finish(&catalog);
+    return series_end(backups, rc);
+}
+
+int backups_list(struct backups *backups, struct backups_entry **out, size_t *count)
+{
+    return list(backups, ORIGINS_NONE, out, count);
+}
+
+int backups_list_origins(struct backups *backups, bool only_heads, struct backups_entry **out,
+                         size_t *count)
+{
+    return list(backups, only_heads ? ORIGINS_OF_HEADS : ORIGINS_ALL, out, count);
+}
+
+/* A restore keeps the secret of the client ids. */
+static int find_lineage(struct backups *backups, const struct catalog *catalog, uint64_t *out)
+{
+    int rc = ERR_CORRUPT;
+    for (size_t i = catalog->count; i-- > 0 && rc == ERR_CORRUPT;) {
+        struct index index = {0};
+        rc = index_read(backups, &catalog->runs[i], &index);
+        if (rc == 0) {
+            *out = checksum64(&index.head.meta.secret, sizeof(index.head.meta.secret));
+        }
+        index_finish(&index);
+    }
+    return rc == ERR_CORRUPT || rc == ERR_ACCESS ? ERR_NOT_FOUND : rc;
+}
+
+int backups_read_lineage(struct backups *backups, uint64_t *out)
+{
+    series_begin(backups);
+    backups->accepts_unencrypted = true;
+    struct catalog catalog = {0};
+    int rc = catalog_read(backups, &catalog);
+    if (rc == 0) {
+        rc = find_lineage(backups, &catalog, out);
+    }
+    catalog_finish(&catalog);
+    return series_end(backups, rc);
+}

@@ -1,0 +1,56 @@
+/* Sums up a list of backups. */
+#include "services/backups/inventory.h"
+
+#include <stdlib.h>
+
+static void summarize(struct inventory *inventory, const struct backups_entry *entries,
+                      size_t count)
+{
+    struct series_summary *summary = &inventory->summary;
+    for (size_t i = count; i-- > 0;) {
+        summary->damaged_count += entries[i].is_damaged;
+        inventory->has_new_damage |= entries[i].is_damaged && !entries[i].is_unrepaired;
+        if (entries[i].is_head && summary->history_count++ < BACKUPS_HISTORIES_MAX) {
+            summary->heads[summary->history_count - 1] = entries[i];
+        }
+    }
+}
+
+/* Only a later backup's pruning may remove the last success. */
+static void find_last(struct inventory *inventory, const struct backups_entry *entries,
+                      size_t count, const char *last_id, bool is_unowned)
+{
+    size_t last = 0;
+    while (last < count && strcmp(entries[last].id, last_id) < 0) {
+        last++;
+    }
+    inventory->is_gone = last == count;
+    if (!inventory->is_gone &&
+        !(entries[last].is_damaged && strcmp(entries[last].id, last_id) == 0)) {
+        return;
+    }
+    memcpy(inventory->lost_id, last_id, sizeof(inventory->lost_id));
+    for (size_t i = 0; i < last; i++) {
+        const bool is_own = (!entries[i].is_foreign || is_unowned) &&
+                            (inventory->is_gone || entries[i].history == entries[last].history);
+        if (is_own && !entries[i].is_damaged) {
+            inventory->intact.unix_ms = entries[i].unix_ms;
+            memcpy(inventory->intact.id, entries[i].id, sizeof(entries[i].id));
+        }
+    }
+}
+
+int inventory_read(struct inventory *inventory, struct backups *backups, const char *last_id,
+                   bool is_unowned)
+{
+    struct backups_entry *entries;
+    size_t count;
+    const int rc = backups_list_origins(backups, true, &entries, &count);
+    if (rc == 0) {
+        *inventory = (struct inventory){0};
+        summarize(inventory, entries, count);
+        find_last(inventory, entries, count, last_id, is_unowned);
+        free(entries);
+    }
+    return rc;
+}

@@ -1,0 +1,114 @@
+// An encrypted series, and the former ones that a new key or a restore leaves behind.
+// Long: it needs age.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { cpSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { YEAR_MS, setClock } from '../lib/clock.mjs';
+import { runDaemon } from '../lib/cluster.mjs';
+import { ctl } from '../lib/ctl.mjs';
+import { sha256 } from '../lib/files.mjs';
+import { needs, runs } from '../lib/needs.mjs';
+import { BUILD, ROOT } from '../lib/paths.mjs';
+import { change, create, listed, objectsOf, offline, offlineJson, restartWith, start, take } from '../lib/schedules.mjs';
+
+const run = (program, args, input) => execFileSync(program, args, { input, stdio: 'pipe' });
+const seriesOf = async (node) => (await ctl(['backup', 'series', '-addr', node.grpc])).stdout.trim();
+const pruneArgs = (series, ...flags) => ['prune', '-cluster', series, '-before', new Date().toISOString(), ...flags];
+
+test('with a key', needs(runs('age', '--version'), 'age is missing; ./do setup installs it'), async (t) => {
+  const [cluster, node] = await create(t);
+  const [key, file] = ['key', 'fetched'].map((name) => join(cluster.dir, name));
+  const keyless = { configPath: join(cluster.dir, 'keyless.yaml') };
+  cpSync(node.configPath, keyless.configPath);
+  for (let i = 0; i < 3; i += 1) await change(cluster, node);
+  const plain = await seriesOf(node);
+  const secret = randomBytes(2000); // zstd stores it as it is
+  run('age-keygen', ['-o', key]);
+  await restartWith(cluster, { key_file: key });
+  await cluster.client(node).send({ channelId: 'a', payload: secret });
+  await take(cluster, node);
+  const series = await seriesOf(node);
+
+  await t.test('age opens every object that has data, and no name is a plain hash', async () => {
+    const paths = objectsOf(node, new RegExp(`${series}/(data|catalog)/`));
+    const opened = paths.filter((path) => statSync(path).size > 0).map((path) => [path, run('age', ['-d', '-i', key, path])]);
+    const chunks = opened.filter(([path]) => path.includes('/data/')).map(([, frame]) => run('zstd', ['-d'], frame));
+    assert.ok(chunks.some((bytes) => bytes.includes(secret)));
+    const { stateHash, messageCount } = await offlineJson(node, ['fetch', 'latest', file]);
+    assert.equal(messageCount, '4');
+    for (const hash of [stateHash, ...chunks.map(sha256)]) assert.ok(!paths.join().includes(hash));
+    assert.equal((await take(cluster, node)).isUnchanged, true);
+  });
+
+  await t.test('fetch takes no unencrypted backup, and no old one for want of the key', async () => {
+    assert.match((await offline(node, ['fetch', 'latest', file, '-cluster', plain], { code: 1 })).stderr, /not encrypted.*forged/);
+    assert.match((await offline(keyless, ['fetch', 'latest', file], { code: 2 })).stderr, /needs its key/);
+    for (const args of [['fetch', 'latest', file], ['verify'], ['prune']]) {
+      assert.match((await offline(keyless, [...args, '-cluster', series], { code: 1 })).stderr, /is encrypted; set backups.key_file/);
+    }
+    const ids = await listed(node);
+    for (const folder of ['catalog', 'data']) cpSync(join(node.backups, plain, folder), join(node.backups, series, folder), { recursive: true });
+    assert.deepEqual(await listed(node), ids);
+    await offline(node, ['verify']);
+  });
+
+  await t.test('a key that is lost fails the backups, and another begins a new series', async () => {
+    writeFileSync(key, '');
+    await assert.rejects(change(cluster, node), new RegExp(key));
+    run('age-keygen', ['-o', `${key}.new`]);
+    renameSync(`${key}.new`, key);
+    const { backupId } = await take(cluster, node);
+    const { backups, seriesOfOtherKeys } = await offlineJson(node, ['list']);
+    assert.deepEqual([backups.map(({ id }) => id), seriesOfOtherKeys.sort()], [[backupId], [plain, series].sort()]);
+    assert.match((await offline(node, ['list'])).stdout, new RegExp(`${plain} is not encrypted`));
+  });
+
+  await t.test('prune ends the former series without their keys, but not the current one', async () => {
+    const current = await seriesOf(node);
+    assert.match((await offline(node, pruneArgs(current, '-yes'), { code: 1 })).stderr, /no former series/);
+    for (const former of [series, plain]) await offline(node, pruneArgs(former, '-yes'));
+    assert.deepEqual(readdirSync(node.backups), [current]);
+    await offline(node, ['fetch', 'latest', file, '-cluster', plain]);
+  });
+});
+
+test('prune -before fails while the series from before a restore is left, and asks before it ends that', async (t) => {
+  const [cluster, node] = await create(t);
+  const [other] = await create(t, {}, { prepare: (each) => { each.backups = node.backups; } });
+  await other.kill(0);
+  const [former, file] = [await seriesOf(node), join(cluster.dir, 'fetched')];
+  await offline(node, ['fetch', await change(cluster, node), file]);
+  await cluster.stopNode(0);
+  rmSync(node.dataDir, { recursive: true });
+  assert.equal((await runDaemon(['-config', node.configPath, '-restore', file])).code, 0);
+  await start(cluster);
+  await change(cluster, node);
+  const current = await seriesOf(node);
+  assert.match((await offline(node, pruneArgs(current), { code: 1 })).stderr, new RegExp(`${former} is from before a restore`));
+  assert.equal((await offlineJson(node, pruneArgs(former))).keptCount, 1);
+  for (const [reply, code] of [['no', 1], ['yes', 0]]) {
+    const result = JSON.parse(run('python3', [join(ROOT, 'tests/integration/lib/terminal.py'), JSON.stringify([['for good', `${reply}\n`]]),
+      join(BUILD, 'raftogramctl'), 'backup', ...pruneArgs(former), '-config', node.configPath]));
+    assert.deepEqual([result.code, readdirSync(node.backups).includes(former)], [code, reply === 'no']);
+  }
+  await offline(node, pruneArgs(current));
+  assert.equal(readdirSync(node.backups).length, 2);
+});
+
+test('prune -before removes a backup with a date in the future, or fails', async (t) => {
+  const [cluster, node] = await create(t, {}, { prepare: (each) => setClock(each, 0) });
+  const series = await seriesOf(node);
+  const secret = randomBytes(2000);
+  const { sequence } = await cluster.client(node).send({ channelId: 'a', payload: secret });
+  setClock(node, YEAR_MS);
+  await take(cluster, node);
+  assert.match((await offline(node, pruneArgs(series), { code: 1 })).stderr, /date in the future/);
+  setClock(node, 0);
+  await cluster.client(node).send({ channelId: 'a', kind: 'DELETE', targetSequence: sequence });
+  await take(cluster, node);
+  await offline(node, pruneArgs(series));
+  assert.ok(!objectsOf(node, /\/data\//).some((path) => readFileSync(path).includes(secret.subarray(900, 1000))));
+});

@@ -1,0 +1,97 @@
+// A node reads its backups back, and repairs them or says that it cannot.
+// Long: it waits for schedules.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { Cluster, until } from '../lib/cluster.mjs';
+import { metric } from '../lib/prometheus.mjs';
+import { MockS3, refuse } from '../lib/s3.mjs';
+import { bucketOf, change, create, listed, objectsOf, offline, offlineJson, restartWith, section, statusOf, statusText, take, untilStatus } from '../lib/schedules.mjs';
+
+const flipped = (bytes, at = bytes.length >> 1) => bytes.map((byte, i) => (i === at ? byte ^ 1 : byte));
+const flip = (path, at) => writeFileSync(path, flipped(readFileSync(path), at));
+
+// The pass that is under way may have gone past the damage.
+async function awaitWholePass(cluster, node) {
+  for (let i = 0, sinceMs = Date.now(); i < 2; i += 1) {
+    sinceMs = Number((await untilStatus('a pass', cluster, node, (status) => Number(status.lastVerifiedUnixMs) > sinceMs)).lastVerifiedUnixMs);
+  }
+  return untilStatus('the end of the run', cluster, node, ({ isRunning }) => !isRunning);
+}
+
+test('an idle node repairs the old object that all backups share, and a damaged note', async (t) => {
+  const [cluster, node] = await create(t, { verify_every: '1s' });
+  await cluster.client(node).createChannel({ channelId: 'old' });
+  await cluster.client(node).createChannel({ channelId: 'new' });
+  await cluster.client(node).send({ channelId: 'old', payload: randomBytes(50000) });
+  for (let i = 0; i < 3; i += 1) {
+    await cluster.client(node).send({ channelId: 'new', payload: randomBytes(8) });
+    await take(cluster, node);
+  }
+  const [path, ...others] = objectsOf(node, /\/data\//).filter((each) => statSync(each).size > 50000);
+  const bytes = readFileSync(path);
+  assert.deepEqual(others, []);
+  flip(path);
+  flip(objectsOf(node, /notes\/node-/)[0], 6);
+  assert.equal(Number((await node.process.event('backups_repaired')).damaged), 0);
+  const { error, damagedCount, isUnowned, lastVerifiedUnixMs } = await awaitWholePass(cluster, node);
+  assert.deepEqual([error, damagedCount, isUnowned, readFileSync(path).equals(bytes)], ['', 0, false, true]);
+  for (const id of await listed(node)) await offline(node, ['fetch', id, join(cluster.dir, 'fetched')]);
+
+  await restartWith(cluster, { verify_every: '7d' });
+  assert.ok(await metric(node, 'raftogram_backup_last_verified_timestamp_seconds') >= Math.floor(lastVerifiedUnixMs / 1000));
+  assert.match(await statusText(node), /last complete verification/);
+});
+
+test('a backup that cannot be repaired shows until it is pruned, and is tried only once', async (t) => {
+  const [cluster, node] = await create(t, { verify_every: '1s' });
+  const lost = await change(cluster, node);
+  await change(cluster, node);
+  for (const path of objectsOf(node, new RegExp(`data/${lost}`))) rmSync(path);
+  await node.process.event('backups_repaired');
+  await untilStatus('the repair', cluster, node, ({ damagedCount, error }) => damagedCount === 1 && !error);
+  const repairs = node.process.events('backups_repaired').length;
+  await awaitWholePass(cluster, node);
+  assert.equal(node.process.events('backups_repaired').length, repairs);
+  assert.match(await statusText(node), /BACKUPS DAMAGED: 1 /);
+  assert.equal(await metric(node, 'raftogram_backup_damaged'), 1);
+  assert.deepEqual((await offlineJson(node, ['list'])).backups.filter(({ isDamaged }) => isDamaged).map(({ id }) => id), [lost]);
+  await offline(node, ['prune', '-before', new Date().toISOString()]);
+  await untilStatus('the pruning', cluster, node, ({ damagedCount }) => damagedCount === 0);
+});
+
+test('a last backup that has left the catalog is replaced at once', async (t) => {
+  const [cluster, node] = await create(t);
+  const lost = await change(cluster, node);
+  for (const path of objectsOf(node, new RegExp(`catalog/v1-${lost}`))) rmSync(path);
+  const { lastBackupId } = await untilStatus('a backup', cluster, node, (status) => status.lastBackupId !== lost && !status.error);
+  assert.equal((await offlineJson(node, ['fetch', lastBackupId, join(cluster.dir, 'fetched')])).messageCount, '1');
+});
+
+async function createWithBucket(t, size, keys) {
+  const store = await MockS3.start();
+  store.markers = store.objects; // so that it lists them
+  const cluster = await Cluster.start({ size, extra: section({ s3: bucketOf(store, 'backups/'), ...keys }) });
+  t.after(() => cluster.destroy().finally(() => store.destroy()));
+  const leader = await cluster.leader();
+  await cluster.client(leader).createChannel({ channelId: 'a' });
+  return { store, cluster, leader, id: await change(cluster, leader) };
+}
+
+test('the nodes of a bucket share the verification, and an object that cannot be read is no damage', async (t) => {
+  const { store, cluster, leader, id } = await createWithBucket(t, 3, { verify_every: '1s' });
+  const [key, bytes] = [...store.objects].find(([each]) => each.includes(`data/${id}`));
+  store.objects.set(key, flipped(bytes));
+  await until('the repair', () => store.objects.get(key).equals(bytes));
+  await cluster.kill(cluster.followersOf(leader)[0].index);
+  await untilStatus('a pass', cluster, leader, ({ damagedCount, lastVerifiedUnixMs }) => damagedCount === 0 && Number(lastVerifiedUnixMs) > 0);
+  await awaitWholePass(cluster, leader);
+
+  store.intercept = (request, response) => request.key === key && (refuse(response, 403, 'InvalidObjectState'), true);
+  await until('the error', async () => /BACKUPS FAIL: .*InvalidObjectState/.test(await statusText(leader)), { every: 500 });
+  assert.equal((await statusOf(cluster, leader)).damagedCount, 0);
+  store.intercept = undefined;
+  for (const node of cluster.running) await untilStatus('no error', cluster, node, ({ error }) => !error);
+});

@@ -1,0 +1,266 @@
+/* Verification in slices, repair, encryption and histories. */
+#include "backups_testing.h"
+
+#include <openssl/hmac.h>
+
+static uint64_t verify_in_slices(void)
+{
+    enum { STEP = BACKUPS_SLICES / 4 };
+    uint64_t damaged_count = 0;
+    for (unsigned i = 0; i < BACKUPS_SLICES; i += STEP) {
+        struct backups_verified verified;
+        assert_int_equal(backups_verify_slices(bench.other, i, STEP, ignore, NULL, &verified), 0);
+        damaged_count += verified.damaged_count;
+    }
+    return damaged_count;
+}
+
+/* As a node does it. Returns how many backups stay damaged. */
+static uint64_t verify_and_repair(struct node *node)
+{
+    struct backups_verified verified = {0};
+    if (verify_in_slices() > 0) {
+        (void)take(bench.other, node);
+        assert_int_equal(backups_repair(bench.other, ignore, NULL, &verified), 0);
+    }
+    return verified.damaged_count;
+}
+
+static off_t size_of(const char *path)
+{
+    struct stat status;
+    assert_int_equal(stat(path, &status), 0);
+    return status.st_size;
+}
+
+enum harm { HARM_FLIP, HARM_SHORTEN, HARM_EMPTY, HARM_EXTEND, HARM_DELETE, HARMS };
+
+static void harm(const char *path, enum harm kind)
+{
+    const off_t size = size_of(path);
+    if (kind == HARM_DELETE) {
+        assert_int_equal(unlink(path), 0);
+    } else if (kind == HARM_FLIP) {
+        flip(path);
+    } else {
+        assert_int_equal(truncate(path, kind == HARM_EMPTY    ? 0
+                                        : kind == HARM_EXTEND ? size + 1
+                                                              : size - 1),
+                         0);
+    }
+}
+
+static void test_any_harm_to_any_object_is_repaired(void **state)
+{
+    struct node *node = start(2, 2, 20, false);
+    (void)take(bench.other, node);
+    for (size_t kind = 0; kind < HARMS; kind++) {
+        glob_t found = find("*/*");
+        assert_true(found.gl_pathc > 10);
+        for (size_t i = 0; i < found.gl_pathc; i++) {
+            const off_t size = size_of(found.gl_pathv[i]);
+            if (size == 0 && kind != HARM_DELETE) {
+                continue;
+            }
+            struct backups_verified verified;
+            harm(found.gl_pathv[i], kind);
+            assert_int_equal(verify_and_repair(node), 0);
+            assert_int_equal(size_of(found.gl_pathv[i]), size);
+            assert_int_equal(backups_verify(bench.other, ignore, NULL, &verified), 0);
+            assert_int_equal(verified.damaged_count + verified.spared_count, 0);
+        }
+        globfree(&found);
+        assert_true(restore_all() > 1);
+        (void)prune(bench.other);
+    }
+}
+
+static void test_one_damaged_object_of_the_catalog_costs_nothing_without_a_repair(void **state)
+{
+    (void)take(bench.other, start(2, 2, 20, false));
+    glob_t found = find("catalog/*-[io]*");
+    assert_int_equal(found.gl_pathc, 4);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        struct backups_verified verified;
+        flip(found.gl_pathv[i]);
+        assert_int_equal(restore_all(), 1);
+        assert_int_equal(backups_verify(bench.other, ignore, NULL, &verified), 0);
+        assert_int_equal(verified.spared_count, 1);
+    }
+    globfree(&found);
+}
+
+static void test_a_backup_that_the_live_data_cannot_repair_stays_marked(void **state)
+{
+    struct node *node = start(2, 2, 20, false);
+    (void)take(bench.other, node);
+    change(node, 30, 5);
+    (void)take(bench.other, node);
+    glob_t found = find("data/*");
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        flip(found.gl_pathv[i]);
+    }
+    globfree(&found);
+    assert_int_equal(verify_and_repair(node), 1);
+    assert_int_equal(verify_in_slices(), 0); /* nothing new */
+    struct backups_entry *entries;
+    size_t count;
+    assert_int_equal(backups_list(bench.other, &entries, &count), 0);
+    assert_int_equal(count, 3);
+    for (size_t i = 0; i < count; i++) {
+        assert_int_equal(entries[i].is_damaged, i == 0);
+        assert_int_equal(entries[i].is_unrepaired, i == 0);
+        assert_int_equal(try_restore(&entries[i]), i == 0 ? ERR_CORRUPT : 0);
+    }
+    free(entries);
+}
+
+static void test_a_chunk_is_rewritten_from_its_copy_under_another_name(void **state)
+{
+    struct node *node = start(2, 2, 20, false);
+    const struct backups_taken first = take(bench.other, node);
+    glob_t chunks = find("data/*");
+    struct run run = {.id = run_id_of(first.backup.id)};
+    assert_int_equal(run_mark(bench.other, &run, RUN_DAMAGED), 0);
+    (void)take(bench.other, node);
+    glob_t indexes = find("catalog/v1-00000002-*-index*");
+    flip(indexes.gl_pathv[0]);
+    flip(indexes.gl_pathv[1]);
+    harm(chunks.gl_pathv[0], HARM_DELETE);
+    harm(chunks.gl_pathv[1], HARM_FLIP);
+    assert_int_equal(verify_and_repair(node), 1);
+    assert_int_equal(try_restore(&first.backup), 0);
+    globfree(&chunks);
+    globfree(&indexes);
+}
+
+static int get_badly_once(struct destination *destination, struct batch *batch)
+{
+    const int rc = bench.real.get(destination, batch);
+    if (strstr(batch->items[0].key, "/data/") != NULL) {
+        batch->items[0].data.data[0] ^= 1;
+        bench.plain.get = bench.real.get;
+    }
+    return rc;
+}
+
+static void test_an_error_of_one_transfer_marks_nothing(void **state)
+{
+    (void)take(bench.other, start(2, 2, 20, false));
+    bench.plain.get = get_badly_once;
+    assert_int_equal(verify_in_slices(), 0);
+    assert_true(bench.plain.get == bench.real.get);
+}
+
+static void test_the_slices_read_each_chunk_once(void **state)
+{
+    const struct backups_taken taken = take(bench.backups, start(4, 10, 4000, true));
+    uint64_t total = 0;
+    for (unsigned i = 0; i < BACKUPS_SLICES; i++) {
+        struct backups_verified verified;
+        bench.read_bytes = 0;
+        assert_int_equal(backups_verify_slices(bench.backups, i, 1, ignore, NULL, &verified), 0);
+        assert_true(bench.read_bytes < taken.total_bytes / 4);
+        total += bench.read_bytes;
+    }
+    assert_in_range(total, taken.total_bytes, taken.total_bytes * 11 / 10);
+}
+
+/* ---- encryption ---- */
+
+static void test_the_digest_with_a_key_is_hmac(void **state)
+{
+    const struct series_key *key = &bench.other->own_key;
+    uint8_t ours[KEY_DIGEST_BYTES], theirs[KEY_DIGEST_BYTES];
+    key_digest(key, KEY_FOR_CHUNKS, bytes_of_text("ab"), bytes_of_text("c"), ours);
+    assert_non_null(HMAC(EVP_sha256(), key->mac_keys[KEY_FOR_CHUNKS], KEY_DIGEST_BYTES,
+                         (const uint8_t *)"abc", 3, theirs, NULL));
+    assert_memory_equal(ours, theirs, sizeof(ours));
+}
+
+/* age needs only the public key to encrypt. */
+static void test_the_public_key_forges_no_index_and_a_name_no_date(void **state)
+{
+    const struct backups_taken taken = take(bench.other, start(2, 2, 20, false));
+    struct catalog catalog = {0};
+    struct buf data = {0};
+    assert_int_equal(catalog_read(bench.other, &catalog), 0);
+    struct run run = catalog.runs[0];
+    run.unix_ms++;
+    assert_int_equal(part_read(bench.other, &run, RUN_INDEX, &data), ERR_CORRUPT);
+    run.unix_ms--;
+    assert_int_equal(part_read(bench.other, &run, RUN_INDEX, &data), 0);
+    bench.other->own_key.mac_keys[KEY_FOR_CATALOG][0] ^= 1;
+    assert_int_equal(part_write(bench.other, &run, RUN_INDEX, &data), 0);
+    bench.other->own_key.mac_keys[KEY_FOR_CATALOG][0] ^= 1;
+    assert_int_equal(try_restore(&taken.backup), ERR_CORRUPT);
+    buf_finish(&data);
+    catalog_finish(&catalog);
+}
+
+/* ---- histories ---- */
+
+static size_t count_histories(void)
+{
+    struct catalog catalog = {0};
+    assert_int_equal(catalog_read(bench.other, &catalog), 0);
+    const size_t count = catalog.history_count;
+    catalog_finish(&catalog);
+    return count;
+}
+
+static void test_trims_and_deletions_begin_no_history(void **state)
+{
+    struct node *node = start(20, 1, 50, false);
+    for (size_t i = 0; i < 30; i++) {
+        change(node, 50, 2);
+        (void)take(bench.other, node);
+    }
+    assert_int_equal(count_histories(), 1);
+}
+
+static void test_a_node_that_another_has_overtaken_tries_again(void **state)
+{
+    struct node *late = &bench.nodes[1];
+    struct backups_taken taken = take(bench.other, start(3, 3, 50, true));
+    open_node(late, "b", 3, true);
+    change(late, 50, 20);
+    assert_int_equal(try_take(bench.other, late, &taken), ERR_BUSY);
+    memcpy(late->author.seen_id, taken.backup.id, sizeof(taken.backup.id));
+    (void)take(bench.other, late);
+    assert_int_equal(count_histories(), 2);
+}
+
+static void test_a_single_voter_knows_the_backup_whose_result_it_has_missed(void **state)
+{
+    struct node *node = start(3, 1, 50, true);
+    node->author = (struct backups_author){.node = 1, .is_only_voter = true, .tag = 1};
+    const struct backups_taken first = take(bench.other, node);
+    memcpy(node->author.last_id, first.backup.id, sizeof(first.backup.id));
+    static const uint64_t tags[] = {2, 2, 3};
+    for (size_t i = 0; i < 3; i++) {
+        node->author.tag = tags[i];
+        change(node, 50, 2);
+        (void)take(bench.other, node);
+        assert_int_equal(count_histories(), tags[i] - 1);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        LOCKED(test_any_harm_to_any_object_is_repaired),
+        ENCRYPTED(test_any_harm_to_any_object_is_repaired),
+        TEST(test_one_damaged_object_of_the_catalog_costs_nothing_without_a_repair),
+        ENCRYPTED(test_a_backup_that_the_live_data_cannot_repair_stays_marked),
+        TEST(test_a_chunk_is_rewritten_from_its_copy_under_another_name),
+        TEST(test_an_error_of_one_transfer_marks_nothing),
+        TEST(test_the_slices_read_each_chunk_once),
+        ENCRYPTED(test_the_digest_with_a_key_is_hmac),
+        ENCRYPTED(test_the_public_key_forges_no_index_and_a_name_no_date),
+        TEST(test_trims_and_deletions_begin_no_history),
+        TEST(test_a_node_that_another_has_overtaken_tries_again),
+        TEST(test_a_single_voter_knows_the_backup_whose_result_it_has_missed),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
