@@ -109,8 +109,11 @@ add_test(NAME check_layers COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/check_l
 add_test(NAME check_layers_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/check_layers_test.py)
 add_test(NAME check_circles COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/check_circles.py
                                     ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
+add_test(NAME check_isolation COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/check_isolation.py
+                                      ${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR})
 add_test(NAME check_web COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/structure/check_web.py ${CMAKE_SOURCE_DIR})
-set_tests_properties(check_layers check_layers_test check_circles check_web PROPERTIES LABELS layers)
+set_tests_properties(check_layers check_layers_test check_circles check_isolation check_web
+                     PROPERTIES LABELS layers)
 
 # What people run has its protections; a sanitizer's build has others.
 if(NOT RAFTOGRAM_SANITIZE)

@@ -4,6 +4,7 @@
 #ifdef RAFTOGRAM_FRONTEND_SLACK
 
 #include "base/errors.h"
+#include "base/isolation.h"
 #include "slack/socket/socket.h"
 
 #include <stdlib.h>
@@ -52,6 +53,8 @@ static bool hand_over(struct opening *opening, struct answer *answer)
                                                      : slack_socket_open(&handshake, client);
     if (rc == ERR_ACCESS) {
         slack_route_refuse(answer, 403, "not_allowed_token_type", "Socket Mode is for bots");
+    } else if (rc != 0 && isolation_is_on()) {
+        slack_route_refuse(answer, 503, "service_unavailable", ISOLATION_REASON);
     } else if (rc != 0) {
         slack_route_refuse(answer, 503, "service_unavailable",
                            rc == ERR_CLOSED ? "this node is shutting down: use another"

@@ -2,6 +2,7 @@
 #include "base/listen.h"
 
 #include "base/errors.h"
+#include "base/isolation.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -65,6 +66,10 @@ int listen_resolve(const char *text, struct listen_addresses *out, struct listen
     *fault = (struct listen_fault){.number = 0};
     if (!split(text, host, &port)) {
         snprintf(fault->reason, sizeof(fault->reason), "it is not host:port");
+        return ERR_INVALID;
+    }
+    if (isolation_is_on() && !isolation_is_loopback(host)) {
+        snprintf(fault->reason, sizeof(fault->reason), "it is not loopback, and " ISOLATION_REASON);
         return ERR_INVALID;
     }
     /* [::] stands for every address, so it must also work where there is only IPv4. */

@@ -3,12 +3,14 @@
 
 #include "base/clock.h"
 #include "base/errors.h"
+#include "base/isolation.h"
 #include "base/log.h"
 #include "base/random.h"
 #include "base/version.h"
 #include "daemon/backups.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/digests.h"
+#include "daemon/isolated.h"
 #include "daemon/start_watch.h"
 #include "driver/jobs/job_runner.h"
 #include "fetch/fetch.h"
@@ -525,7 +527,7 @@ static int open_modules(struct daemon *daemon, char *error, size_t error_size)
         start_watch_step("the addresses for clients, and http.web_root");
         rc = start_frontends(daemon, error, error_size);
     }
-    if (rc == 0 && daemon->acme != NULL) {
+    if (rc == 0 && daemon->acme != NULL && !isolation_is_on()) {
         rc = acme_start(daemon->acme);
     }
     if (rc == 0) {
@@ -825,6 +827,7 @@ int daemon_run(const struct config *config, const char *config_path, char *error
             LOG_STR("http", config->cluster.health_bind_addr),
             LOG_STR("raft", config->cluster.raft_bind_addr), LOG_STR("irc", config->irc.bind_addr));
         daemon_warn_of_exposure(config);
+        daemon_log_isolation(config);
         rc = serve(daemon, signals, error, error_size);
         if (rc != 0) {
             /* After a failed log write an orderly end is not safe, since a later fsync may

@@ -1,6 +1,7 @@
 /* The daemon's command line. See daemon.c for what it runs. */
 #include "base/errors.h"
 #include "base/home.h"
+#include "base/isolation.h"
 #include "base/log.h"
 #include "base/random.h"
 #include "base/table_hash.h"
@@ -10,6 +11,7 @@
 #include "config/environment.h"
 #include "daemon/check.h"
 #include "daemon/daemon.h"
+#include "daemon/isolated.h"
 #include "daemon/reload_request.h"
 #include "daemon/restore.h"
 #include "daemon/salvage.h"
@@ -44,6 +46,7 @@ struct arguments {
     pid_t reload_pid; /* 0: no -reload */
     bool is_dev;
     bool is_check;
+    bool is_isolated;
     bool keeps_credentials;
     bool skips_damaged;
 };
@@ -51,12 +54,14 @@ struct arguments {
 static const char usage[] =
     "Usage: raftogram [-config FILE] [-dev] [-check-config] [-restore FILE [-keep-credentials]]\n"
     "                 [-salvage OUT [-skip-damaged]] [-dump-log DIR] [-reload PID]\n"
-    "                 [-version] [-help]\n"
+    "                 [-isolated] [-version] [-help]\n"
     "\n"
     "One node of a raftogram cluster.\n"
     "\n"
     "  -config FILE    the configuration (default " CONFIG_PATH_DEFAULT "; RAFTOGRAM_CONFIG)\n"
     "  -dev            logs for people instead of JSON (RAFTOGRAM_DEV, any non-empty value)\n"
+    "  -isolated       serve on loopback only, and act on nothing outside: no peers, mail, push,\n"
+    "                  hooks, certificate orders, backups or writes to S3; also with -restore\n"
     "  -check-config   check the configuration and every file that it names, and exit\n"
     "  -reload PID     reload that running node; fail if it rejects a file or would not start\n"
     "  -restore FILE   fill the empty data_dir from a backup and exit; then start all nodes\n"
@@ -102,6 +107,11 @@ static bool parse_reload(struct arguments *arguments)
         arguments->salvage_path != NULL) {
         fputs("raftogram: -reload excludes -check-config, -restore, -salvage and -dump-log; run "
               "one at a time\n",
+              stderr);
+        return false;
+    }
+    if (arguments->is_isolated) {
+        fputs("raftogram: -reload cannot isolate a running node; restart it with -isolated\n",
               stderr);
         return false;
     }
@@ -189,6 +199,7 @@ static int parse_arguments(int argc, char **argv, struct arguments *out)
         {"keep-credentials", no_argument, NULL, 'K'},
         {"skip-damaged", no_argument, NULL, 'S'},
         {"reload", required_argument, NULL, 'R'},
+        {"isolated", no_argument, NULL, 'i'},
         /* As abbreviations, these would fit two flags. */
         {"s", required_argument, NULL, 's'},
         {"r", required_argument, NULL, 'r'},
@@ -205,6 +216,9 @@ static int parse_arguments(int argc, char **argv, struct arguments *out)
             break;
         case 'd':
             out->is_dev = true;
+            break;
+        case 'i':
+            out->is_isolated = true;
             break;
         case 'k':
             out->is_check = true;
@@ -325,7 +339,11 @@ static void explain_credentials(bool are_kept)
 
 static void explain_bucket(const struct restore_result *result, bool has_s3)
 {
-    if (result->object_count > 0 && has_s3) {
+    if (result->object_count > 0 && isolation_is_on()) {
+        printf("Files in S3 are not restored, because of -isolated. The backup has %" PRIu64
+               ", and the node serves those that are still in files.s3.\n",
+               result->object_count);
+    } else if (result->object_count > 0 && has_s3) {
         printf("Files in S3: the backup has %" PRIu64 ", and %" PRIu64 " of them were missing from "
                "files.s3 and are restored. Run raftogramctl file verify after the start.\n",
                result->object_count, result->stored_count);
@@ -526,6 +544,9 @@ int main(int argc, char **argv)
     if (code >= 0) {
         return code;
     }
+    if (arguments.is_isolated) {
+        isolation_begin();
+    }
     if (arguments.dump_path != NULL) {
         daemon_let_signals_go();
         return dump_log(arguments.dump_path);
@@ -544,7 +565,7 @@ int main(int argc, char **argv)
     struct config *config = NULL;
     static char error[CONFIG_ERROR_BYTES_MAX];
     start_watch_step("the configuration file and http.web_root");
-    int rc = config_load(arguments.config_path, &config, error, sizeof(error));
+    int rc = daemon_load_config(arguments.config_path, &config, error, sizeof(error));
     start_watch_end();
     if (rc != 0) {
         return fail(EXIT_USAGE, error);

@@ -14,6 +14,7 @@
 #include "daemon/daemon_internal.h"
 #include "daemon/digests.h"
 #include "daemon/guard.h"
+#include "daemon/isolated.h"
 #include "provider/provider.h"
 #include "services/hooks/hooks.h"
 
@@ -168,7 +169,7 @@ static int prepare(struct daemon *daemon, bool is_asked, struct candidate *out, 
     const struct tls_files clients = daemon_tls_files(daemon->config);
     const struct tls_files nodes = daemon_peer_tls_files(daemon->config);
     out->stamp = stamp_config_file(daemon);
-    int rc = config_load(daemon->config_path, &out->config, error, error_size);
+    int rc = daemon_load_config(daemon->config_path, &out->config, error, error_size);
     if (rc == 0) {
         config_walk_watched_files(daemon->config, out->config, stamp_file, &out->stamp);
     }

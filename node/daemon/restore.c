@@ -7,6 +7,7 @@
 
 #include "backup/backup.h"
 #include "base/errors.h"
+#include "base/isolation.h"
 #include "base/progress.h"
 #include "base/write.h"
 #include "chat/files/file_queries.h"
@@ -232,7 +233,7 @@ int daemon_restore(const struct config *config, const char *backup, bool keeps_c
         rc = make_file(&restore);
     }
     uint64_t stored_count = 0;
-    if (rc == 0) {
+    if (rc == 0 && !isolation_is_on()) {
         rc = restore_objects(&restore.backup, &config->files.s3, restore.dir_fd, &stored_count,
                              error, error_size);
     }

@@ -20,7 +20,8 @@ struct restore_result {
 };
 
 /* Creates the data_dir if it is absent. After an error, or a crash at any point, it is empty.
- * Objects that files.s3 lacks are stored there first, if the backup has them.
+ * Objects that files.s3 lacks are stored there first, if the backup has them, except in
+ * isolation.
  * A backup knows nothing of later revocations, so its credentials are left out by default.
  * Errors: ERR_EXISTS (it is not empty), those of the backup, ERR_NO_SPACE, ERR_IO, ERR_NOMEM,
  * those of s3_poll(). `error` gets one line. */

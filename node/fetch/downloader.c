@@ -5,6 +5,7 @@
 #include "base/write.h"
 #include "fetch/easy.h"
 #include "fetch/proxy.h"
+#include "fetch/transfer.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -93,7 +94,7 @@ int downloader_get(struct downloader *downloader, const struct fetch_request *re
     if (rc == 0 && !set_options(easy, request, &sink)) {
         rc = ERR_NOMEM;
     }
-    CURLcode code = rc == 0 ? curl_easy_perform(easy) : CURLE_OK;
+    CURLcode code = rc == 0 ? transfer_perform(easy, sink.error) : CURLE_OK;
     *out = (struct download){.size = sink.size};
     describe(easy, out);
     if (rc == 0 && proxy_explain(easy, code, sink.error)) {

@@ -7,6 +7,7 @@
 #include "base/thread.h"
 #include "fetch/easy.h"
 #include "fetch/proxy.h"
+#include "fetch/transfer.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -153,10 +154,11 @@ static bool take_submitted(struct fetch *fetch)
     pthread_mutex_unlock(&fetch->lock);
     for (struct list *link; (link = list_pop_front(&taken)) != NULL;) {
         struct transfer *transfer = LIST_ENTRY(link, struct transfer, link);
-        if (curl_multi_add_handle(fetch->multi, transfer->easy) == CURLM_OK) {
+        const int rc = transfer_start(fetch->multi, transfer->easy, TRANSFER_ACTS, transfer->error);
+        if (rc == 0) {
             list_push_back(&fetch->running, link);
         } else {
-            end_transfer(fetch, transfer, ERR_NOMEM);
+            end_transfer(fetch, transfer, rc);
         }
     }
     return is_open;

@@ -6,6 +6,7 @@
 #include "base/errors.h"
 #include "fetch/easy.h"
 #include "fetch/proxy.h"
+#include "fetch/transfer.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -87,9 +88,10 @@ int poster_start(struct poster *poster, const struct fetch_request *request, fet
                           .done = done,
                           .context = context};
     int rc = post->easy != NULL ? easy_prepare(post->easy, request, &post->headers) : ERR_NOMEM;
-    if (rc == 0 && (!set_options(post->easy, post) ||
-                    curl_multi_add_handle(poster->multi, post->easy) != CURLM_OK)) {
-        rc = ERR_NOMEM;
+    if (rc == 0) {
+        rc = set_options(post->easy, post)
+                 ? transfer_start(poster->multi, post->easy, TRANSFER_ACTS, post->error)
+                 : ERR_NOMEM;
     }
     if (rc != 0) {
         poster_cancel(poster, post);

@@ -23,7 +23,7 @@ void poster_destroy(struct poster *poster);
 /* Starts a request; `*out` is valid until `done` is called, from poster_run(). The response has
  * the first POSTER_BODY_BYTES_MAX of its body. The body is not read beyond response_bytes_max,
  * which includes the headers: that is no error. A response's `error` names nothing of the URL.
- * Errors: ERR_INVALID, ERR_NOMEM. */
+ * Errors: ERR_INVALID, ERR_IO (the node is isolated), ERR_NOMEM. */
 int poster_start(struct poster *poster, const struct fetch_request *request, fetch_done_fn done,
                  void *context, struct post **out);
 /* Ends a request without calling `done`. */

@@ -2,6 +2,7 @@
 #include "mail/smtp.h"
 
 #include "fetch/easy.h"
+#include "fetch/transfer.h"
 #include "mail/format.h"
 #include "mail/layout.h"
 
@@ -208,7 +209,7 @@ static CURLcode perform(struct smtp *smtp, struct mail_relay *relay, const struc
     CURLcode code = CURLE_OUT_OF_MEMORY;
     if (compose(smtp, mail, transfer) && set_relay(smtp->easy, relay) &&
         set_transfer(smtp->easy, transfer)) {
-        code = curl_easy_perform(smtp->easy);
+        code = transfer_perform(smtp->easy, transfer->error);
     }
     curl_socket_t socket = CURL_SOCKET_BAD;
     (void)curl_easy_getinfo(smtp->easy, CURLINFO_ACTIVESOCKET, &socket);

@@ -1,6 +1,7 @@
 /* A server for other nodes: a port of h2/h2.h, its bounds, and the certificates of its callers. */
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/isolation.h"
 #include "peer/server_internal.h"
 
 #include <stdlib.h>
@@ -53,6 +54,13 @@ static const struct rpc_proof *prove(const struct rpc_server *server, struct h2_
 static void on_call(void *context, struct h2_call *call)
 {
     struct rpc_server *server = context;
+    if (isolation_is_on()) {
+        /* Even a response could change the caller's view of its cluster. */
+        static const struct h2_status isolated = {.code = GRPC_STATUS_UNAVAILABLE,
+                                                  .message = "the peer runs with -isolated"};
+        h2_call_finish(call, NULL, &isolated);
+        return;
+    }
     const struct rpc_proof *proof = prove(server, call);
     if (proof == NULL || rpc_call_begin(server, call, proof) != 0) {
         h2_call_finish(call, NULL, &busy);

@@ -1,6 +1,7 @@
 /* A channel: gRPC's connection to one address, and how it dials again. */
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/isolation.h"
 #include "base/unconst.h"
 #include "rpc/rpc_internal.h"
 
@@ -117,6 +118,9 @@ static grpc_channel_credentials *create_credentials(const struct rpc_channel_opt
 int rpc_channel_create(struct rpc_loop *loop, const struct rpc_channel_options *options,
                        struct rpc_channel **out)
 {
+    if (isolation_is_on()) {
+        return ERR_ACCESS;
+    }
     struct rpc_channel *channel = calloc(1, sizeof(*channel));
     if (channel == NULL) {
         return ERR_NOMEM;

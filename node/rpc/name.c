@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/errors.h"
+#include "base/isolation.h"
 #include "base/thread.h"
 
 #include <arpa/inet.h>
@@ -144,7 +145,7 @@ void rpc_name_look_up(struct rpc_name *name)
 {
     pthread_mutex_lock(&name->lock);
     uint64_t now_ns = clock_monotonic_ns(clock_system());
-    bool is_due = !name->is_numeric && !name->is_looking &&
+    bool is_due = !isolation_is_on() && !name->is_numeric && !name->is_looking &&
                   (name->looked_ns == 0 || now_ns - name->looked_ns >= LOOK_UP_INTERVAL_NS);
     if (is_due) {
         name->references++;
@@ -204,6 +205,10 @@ static void write_target(const struct rpc_name *name, char target[RPC_TARGET_BYT
 
 bool rpc_name_target(struct rpc_name *name, char target[RPC_TARGET_BYTES_MAX], char *reason)
 {
+    if (isolation_is_on()) {
+        snprintf(reason, RPC_NAME_REASON_BYTES_MAX, ISOLATION_REASON);
+        return false;
+    }
     pthread_mutex_lock(&name->lock);
     bool is_known = name->found.count > 0;
     if (is_known) {

@@ -107,7 +107,7 @@ struct rpc_channel_options {
 };
 
 /* Creates a channel with its own subchannel pool. It connects when first used. Errors:
- * ERR_NOMEM. */
+ * ERR_ACCESS (the node is isolated), ERR_NOMEM. */
 int rpc_channel_create(struct rpc_loop *loop, const struct rpc_channel_options *options,
                        struct rpc_channel **out);
 /* Requires that its calls are over. Accepts NULL. */

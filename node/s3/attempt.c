@@ -5,6 +5,7 @@
 #include "base/sha256.h"
 #include "fetch/easy.h"
 #include "fetch/proxy.h"
+#include "fetch/transfer.h"
 #include "fetch/url.h"
 #include "s3/s3_internal.h"
 
@@ -163,7 +164,7 @@ static void append_url(const struct s3_options *options, const struct s3_slot *s
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 
-static bool add_handle(struct s3 *s3, struct s3_slot *slot)
+static void add_handle(struct s3 *s3, struct s3_slot *slot)
 {
     const struct s3_call *call = slot->call;
     CURL *easy = slot->easy;
@@ -186,12 +187,19 @@ static bool add_handle(struct s3 *s3, struct s3_slot *slot)
         request.sha256 = empty_sha256;
         request.md5 = MD5((const uint8_t *)"", 0, slot->md5);
     }
-    const bool is_added =
+    const bool is_prepared =
         !buf_failed(&url) && s3_request_prepare(easy, &request, s3->secrets, &slot->headers) == 0 &&
         (!url_is_loopback(s3->options.endpoint) || EASY_SET(CURLOPT_PROXY, "")) &&
-        set_callbacks(easy, slot) && curl_multi_add_handle(s3->multi, easy) == CURLM_OK;
+        set_callbacks(easy, slot);
     buf_finish(&url);
-    return is_added;
+    const enum transfer_kind kind = request.method == S3_GET || request.method == S3_LIST
+                                        ? TRANSFER_READS_BUCKET
+                                        : TRANSFER_ACTS;
+    const int rc =
+        is_prepared ? transfer_start(s3->multi, easy, kind, slot->curl_error) : ERR_NOMEM;
+    if (rc != 0) {
+        set_outcome(slot, rc, rc == ERR_NOMEM ? "out of memory" : slot->curl_error, "");
+    }
 }
 
 /* Under the lock. Returns -1, with errno set, unless the call is a put that is still open. */
@@ -266,8 +274,8 @@ bool s3_attempt_start(struct s3 *s3, struct s3_slot *slot)
     pthread_mutex_unlock(&s3->lock);
     if (call->method == S3_PUT && slot->fd < 0) {
         set_outcome(slot, ERR_IO, "cannot read the spooled file: ", strerror(error_number));
-    } else if (!add_handle(s3, slot)) {
-        set_outcome(slot, ERR_NOMEM, "out of memory", "");
+    } else {
+        add_handle(s3, slot);
     }
     return slot->outcome.rc == 0;
 }

@@ -1,5 +1,6 @@
 /* Checks access to the bucket with each kind of call. */
 #include "base/errors.h"
+#include "base/isolation.h"
 #include "base/log.h"
 #include "base/sha256.h"
 #include "s3/s3_internal.h"
@@ -104,6 +105,11 @@ static int list(struct check *check)
 
 int s3_check(struct s3 *s3, const char *key, char *error, size_t error_size)
 {
+    if (isolation_is_on()) {
+        log_warn("s3", "the bucket is not tried, because " ISOLATION_REASON,
+                 LOG_STR("event", "s3_check_skipped"));
+        return 0;
+    }
     struct check check = {.s3 = s3, .key = key, .events = {on_changed, &check.changes, 0}};
     sem_init(&check.changes, 0, 0);
     int rc = put(&check);

@@ -1,5 +1,6 @@
 /* apps.connections.open, which returns the URL of a socket (socket/socket.h). */
 #include "base/clock.h"
+#include "base/isolation.h"
 #include "slack/call.h"
 #include "slack/tickets.h"
 
@@ -33,6 +34,10 @@ static void sign(struct slack_call *call)
     const Raftogram__V1__UserResponse *caller = call->exchange.response;
     if (caller->user == NULL || !caller->user->is_bot) {
         slack_fail(call, "not_allowed_token_type", "Socket Mode needs a bot's API token");
+        return;
+    }
+    if (isolation_is_on()) {
+        slack_fail(call, "service_unavailable", "Socket Mode is off, because " ISOLATION_REASON);
         return;
     }
     struct opening *opening = slack_state(call, &kind);

@@ -2,6 +2,7 @@
 #include "services/files/deleter.h"
 
 #include "base/errors.h"
+#include "base/isolation.h"
 #include "base/log.h"
 #include "base/thread.h"
 #include "chat/files/file_queries.h"
@@ -257,7 +258,9 @@ static void step(struct deleter *deleter, struct duties *duties)
     }
     const bool is_unowned = bucket_is_unowned(bucket);
     atomic_store(&deleter->is_unowned, is_unowned);
-    lead(deleter, &node, &duties->schedule);
+    if (!isolation_is_on()) {
+        lead(deleter, &node, &duties->schedule);
+    }
     if (node.is_ready) {
         survey_step(&duties->survey, is_unowned);
     }

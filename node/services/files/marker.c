@@ -1,6 +1,7 @@
 /* Compares the markers with what the cluster has logged, and takes or gives up the bucket. */
 #include "services/files/marker.h"
 
+#include "base/isolation.h"
 #include "base/random.h"
 #include "chat/files/file_queries.h"
 #include "services/files/location.h"
@@ -38,6 +39,12 @@ struct exchange {
 static bool run(bool (*steps)(struct exchange *exchange), struct bucket *bucket,
                 const struct dispatch_call *call, struct dispatch_status *status)
 {
+    /* Half an exchange could cost this cluster the bucket. */
+    if (isolation_is_on()) {
+        dispatch_status_set(status, DISPATCH_FAILED_PRECONDITION, "BUCKET_NOT_OWNED",
+                            "nothing is changed in S3, because " ISOLATION_REASON);
+        return false;
+    }
     struct exchange exchange = {.bucket = bucket, .call = call, .status = status};
     node_get_status(bucket->dispatch->node, &exchange.node);
     const int rc = chat_get_file_bucket(bucket->dispatch->chat, &exchange.memory, &exchange.record);

@@ -1,6 +1,7 @@
 /* Follows the node's role, runs a service's deliveries, and proposes its reports. */
 #include "base/accept.h"
 #include "base/errors.h"
+#include "base/isolation.h"
 #include "base/thread.h"
 #include "dispatch/handler.h"
 #include "driver/jobs/job_runner.h"
@@ -262,7 +263,8 @@ int outbound_sender_create(struct dispatch *dispatch, const struct outbound_ops 
 
 void outbound_sender_start(struct outbound_sender *sender)
 {
-    if (atomic_load(&sender->is_closing)) {
+    /* In isolation nothing is attempted, so nothing is given up, and no position moves. */
+    if (atomic_load(&sender->is_closing) || isolation_is_on()) {
         return;
     }
     pthread_mutex_lock(&sender->lock);

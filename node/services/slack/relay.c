@@ -2,6 +2,7 @@
 #include "services/slack/relay.h"
 
 #include "base/errors.h"
+#include "base/isolation.h"
 #include "base/log.h"
 #include "base/thread.h"
 #include "chat/accounts/account_queries.h"
@@ -318,7 +319,7 @@ int slack_stream_open(struct dispatch *dispatch, const struct dispatch_caller *c
     if (!is_of_bot(dispatch, caller)) {
         return ERR_ACCESS;
     }
-    if (atomic_load(&dispatch->is_ending)) {
+    if (atomic_load(&dispatch->is_ending) || isolation_is_on()) {
         return ERR_CLOSED;
     }
     struct slack_stream *stream = malloc(sizeof(*stream));

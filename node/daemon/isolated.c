@@ -1,0 +1,51 @@
+/* The settings of mail, push and hooks stay: a node without them would discard what is pending. */
+#include "daemon/isolated.h"
+
+#include "base/isolation.h"
+#include "base/log.h"
+#include "base/unconst.h"
+#include "config/listeners.h"
+
+#include <stdio.h>
+
+static void isolate(struct config *config)
+{
+    struct config_listeners listeners;
+    config_list_listeners(config, &listeners);
+    for (size_t i = 0; i < listeners.count; i++) {
+        char *text = unconst(listeners.items[i].text);
+        struct address address;
+        if (address_split(text, &address, NULL) == 0 && !isolation_is_loopback(address.host)) {
+            (void)snprintf(text, ADDRESS_BYTES_MAX + 1, "127.0.0.1:%u", (unsigned)address.port);
+        }
+    }
+    config->audit_file[0] = '\0';
+    config->backups = (struct config_backups){0};
+}
+
+int daemon_load_config(const char *path, struct config **out, char *error, size_t error_size)
+{
+    const int rc = config_load(path, out, error, error_size);
+    if (rc == 0 && isolation_is_on()) {
+        isolate(*out);
+    }
+    return rc;
+}
+
+void daemon_log_isolation(const struct config *config)
+{
+    if (!isolation_is_on()) {
+        return;
+    }
+    log_warn("daemon",
+             ISOLATION_REASON ": it serves on loopback only, without peers, mail, push, outgoing "
+                              "hooks, Socket Mode, certificate orders, identity providers, "
+                              "backups, writes to S3 and the audit file",
+             LOG_STR("event", "isolated"));
+    if (config->cluster.peer_count != 1) {
+        log_warn("daemon",
+                 "an isolated node can serve only as the single voter: restore a backup, with only "
+                 "this node in cluster.peers",
+                 LOG_STR("event", "isolated_without_quorum"));
+    }
+}
