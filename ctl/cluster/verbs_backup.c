@@ -2,6 +2,7 @@
 #include "backup/backup.h"
 #include "backups/backup_now.h"
 #include "backups/backup_status.h"
+#include "backups/drill.h"
 #include "backups/series_actions.h"
 #include "base/progress.h"
 #include "cli/complain.h"
@@ -151,6 +152,14 @@ static int run_on_file(struct cluster *cluster, const struct arguments *argument
     return run_file(what, path, has_files ? files_path : NULL, arguments);
 }
 
+/* Returns NULL unless the action works on the destination of a configuration. */
+static const struct action *find_series_action(const struct arguments *arguments)
+{
+    static const struct action drill = {"drill",  "[ID]", 0, 1, OPTION(CONFIG) | OPTION(CLUSTER),
+                                        drill_run};
+    return action_find(&drill, 1, arguments) != NULL ? &drill : series_find_action(arguments);
+}
+
 static int run_backup(struct cluster *cluster, const struct arguments *arguments)
 {
     static const struct action actions[] = {
@@ -162,7 +171,7 @@ static int run_backup(struct cluster *cluster, const struct arguments *arguments
         {"verify", "FILE", 1, 1, OPTION(ALL) | OPTION(FILES), run_on_file},
         {"export", "FILE", 1, 1, OPTION(ALL) | OPTION(FILES), run_on_file},
     };
-    const struct action *action = series_find_action(arguments);
+    const struct action *action = find_series_action(arguments);
     if (action != NULL) {
         return run_series(action, arguments);
     }
@@ -170,22 +179,22 @@ static int run_backup(struct cluster *cluster, const struct arguments *arguments
     if (action != NULL) {
         return action_run(action, cluster, arguments);
     }
-    complain(
-        "backup is followed by now, own, series, list, fetch, prune, save, info, verify or export, "
-        "not by \"%s\"; see raftogramctl backup -h",
-        arguments->operands[0]);
+    complain("backup is followed by now, own, series, list, fetch, drill, prune, save, info, "
+             "verify or export, "
+             "not by \"%s\"; see raftogramctl backup -h",
+             arguments->operands[0]);
     return EXIT_USAGE;
 }
 
 static bool needs_cluster(const struct arguments *arguments)
 {
-    return series_find_action(arguments) == NULL;
+    return find_series_action(arguments) == NULL;
 }
 
 const struct verb verb_backup = {
     .name = "backup",
-    .synopsis =
-        "now|own|series | list|fetch|verify|prune -config FILE | save|info|verify|export FILE",
+    .synopsis = "now|own|series | list|fetch|verify|drill|prune -config FILE | "
+                "save|info|verify|export FILE",
     .summary = "Manages automatic backups and backup files",
     .help =
         "now takes an automatic backup at once, and waits until it is complete: into the bucket,\n"
@@ -200,6 +209,9 @@ const struct verb verb_backup = {
         "  fetch ID|latest OUT  writes one as a file for raftogram -restore, with its files in S3\n"
         "  verify               reads them all: exit code 1 on damage, which the next backup "
         "avoids\n"
+        "  drill [ID]           restores the latest, or ID, in $TMPDIR or /var/tmp, checks its\n"
+        "                       records and files, and starts an isolated node on it: exit code 0\n"
+        "                       only if all is whole. It is safe beside the running node\n"
         "  prune                applies backups.keep, and frees what no backup needs\n"
         "\n"
         "save asks the first given address that answers, leader or not. The backup has everything\n"
@@ -213,7 +225,11 @@ const struct verb verb_backup = {
         "\n"
         "  -config FILE  a node's configuration, which names the destination\n"
         "  -cluster ID   whose backups, if several clusters have some there\n"
-        "  -before TIME  prune also removes all earlier backups, except the newest intact one\n"
+        "  -before TIME  prune also removes all earlier backups, except the newest intact one.\n"
+        "                With -cluster, it offers to end that series entirely, if another series\n"
+        "                there has a newer intact backup\n"
+        "  -yes          prune ends that series without asking\n"
+        "  -skip-damaged fetch writes all that can be read, names what is lost, and exits with 4\n"
         "  -all          export also prints accounts, members, preferences, read marks and the\n"
         "                like, but no passwords, tokens or other secrets\n"
         "  -files DIR    export also writes the files of the messages to DIR, each named by its "
@@ -223,6 +239,7 @@ const struct verb verb_backup = {
         "  raftogramctl backup now\n"
         "  raftogramctl backup list -config /etc/raftogram/config.yaml\n"
         "  raftogramctl backup fetch latest monday.backup -config /etc/raftogram/config.yaml\n"
+        "  raftogramctl backup drill -config /etc/raftogram/config.yaml\n"
         "  raftogramctl backup save monday.backup\n"
         "  raftogramctl backup verify monday.backup\n"
         "  raftogramctl backup export monday.backup | jq -c 'select(.type==\"key\")'\n"
@@ -233,6 +250,6 @@ const struct verb verb_backup = {
                OPTION(YES) | OPTION(SKIP_DAMAGED),
     .is_local = true,
     .needs_cluster = needs_cluster,
-    .first_operand = "now|own|series|list|fetch|prune|save|info|verify|export",
+    .first_operand = "now|own|series|list|fetch|drill|prune|save|info|verify|export",
     .run = run_backup,
 };

@@ -118,6 +118,7 @@ describe('an unpacked archive', () => {
 
   test('takes backups, and executes itself again after a needless restore', async () => {
     await ctl('backup now');
+    await host.sh('raftogramctl backup drill -config /root/cluster/node3/raftogram.yaml');
     await ctl('backup save saved.backup');
     await ctl('backup verify saved.backup');
     assert.equal((await nodes.node3.stop()).code, 0);

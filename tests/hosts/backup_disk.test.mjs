@@ -35,6 +35,11 @@ network.step('backup.md: backups go to a second disk', async () => {
   await shell.type(recipe('operate/backup', 'What to keep besides the bucket')[0]);
 });
 
+network.step('restore.md: a drill beside the running node leaves nothing behind', async () => {
+  assert.match(await shell.type(restore('Rehearsing a restore')[0]), /^accounts +1$[^]*^The backup is whole/m);
+  assert.equal(await host.asRoot(`find /var/tmp -name 'raftogram-drill-*'; find ${BACKUPS} ! -user raftogram`), '');
+});
+
 // sysown/proxysql#4893
 network.step('what root does to the backups leaves no file that the node cannot use', async () => {
   assert.match(await shell.type(`raftogramctl backup list -config ${CONFIG}`, { code: 1 }), /run this with sudo/);
@@ -68,7 +73,7 @@ network.step('restore.md: the disk moves to a new host, where the user has anoth
   assert.match(await shell.type(logIn.with('-ca system', '-ca ~/cluster/ca.pem'), { input: PASSWORD }), /backup \d+-/);
   assert.deepEqual(await texts(shell, 'general'), ['On the disk']);
 
-  await shell.type(restore('Deleting the old backups')[0].line('sudo rm').with('OLD_ID', oldSeries));
+  await shell.type(restore('Deleting the old backups')[0].with('OLD_ID', oldSeries));
   assert.match(await shell.type(`sudo raftogramctl backup list -cluster ${oldSeries} -config ${CONFIG}`, { code: 1 }), /has no backups here/);
 });
 

@@ -5,10 +5,9 @@ import { blocksOf } from './manual.mjs';
 import { hasHistory } from './old_release.mjs';
 
 const PAGES = ['start/deploy', 'operate/restore', 'operate/backup', ...hasHistory ? ['operate/upgrading'] : []];
-// It is for a machine without the service. tests/integration/manual/ runs it.
-const ELSEWHERE = ['Rehearsing a restore', ...hasHistory ? [] : ['Restoring a backup file', 'Salvage']];
+const SKIPPED = hasHistory ? [] : ['Restoring a backup file', 'Salvage'];
 
 const missed = PAGES.flatMap(blocksOf)
-  .filter((block) => ['console', 'sh'].includes(block.language) && !ELSEWHERE.includes(block.heading) && !existsSync(markOf(block)));
+  .filter((block) => ['console', 'sh'].includes(block.language) && !SKIPPED.includes(block.heading) && !existsSync(markOf(block)));
 for (const { id } of missed) console.error(`hosts: no test runs ${id}`);
 process.exitCode = missed.length > 0 ? 1 : 0;

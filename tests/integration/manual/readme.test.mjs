@@ -232,27 +232,19 @@ describe('the documents', () => {
     assert.match(stdout, /^\{true .*\n\{false myvalue true/, stderr);
   });
 
-  test('a backup, and the disaster drill', async () => {
+  test('a backup, and the disaster drill', async (t) => {
     const [save] = blocks('operate/backup', '## Saving a backup file', 'sh');
     const [drill] = blocks('operate/restore', '## Rehearsing a restore', 'sh');
     await shell("raftogramctl create 'with space' -name 'A name' && printf 'a\\0b' | raftogramctl send 'with space' - -author 'the author'");
     const saved = await shell(save);
     assert.equal(saved.code, 0, saved.stderr);
-    // Word for word, with ports of its own in place of those of conf/local.
-    const ports = await freePorts(12);
-    const own = (text) => [7000, 9000, 8080, 6667].reduce((all, base, i) => [0, 1, 2].reduce((some, n) =>
-      some.replaceAll(new RegExp(`\\b${base + n}\\b`, 'g'), ports[3 * i + n]), all), text);
-    const cwd = join(folder, 'drill');
-    mkdirSync(join(cwd, 'conf/local'), { recursive: true });
-    for (const n of [1, 2, 3]) writeFileSync(join(cwd, `conf/local/node${n}.yaml`), own(read(`conf/local/node${n}.yaml`)));
-    copyFileSync(join(folder, 'raftogram.backup'), join(cwd, 'raftogram.backup'));
-    const { code, stdout, stderr } = await run('bash', ['-c', own(drill)], { cwd });
+    const host = await Cluster.start({ size: 1, extra: `backups: {dir: ${folder}/series}` });
+    t.after(() => host.destroy());
+    const [{ grpc, configPath }] = host.nodes;
+    const own = drill.replace('sudo ', '').replace('/etc/raftogram/raftogram.yaml', configPath);
+    const { code, stdout, stderr } = await run('bash', ['-ec', `raftogramctl backup now -addr ${grpc}\n${own}`]);
     assert.equal(code, 0, stderr);
-    assert.match(stdout, /3 nodes|node3/);
-    assert.match(stdout, /^with space +A name/m);
-    const hashes = stdout.match(/state hash +[0-9a-f]{16}/g);
-    assert.equal(hashes.length, 3, stdout); // of verify, and of both files
-    assert.equal(new Set(hashes).size, 1);
+    assert.match(stdout, /^The backup is whole/m);
   });
 
   test('every key of the configuration is in the table, with its default', () => {
