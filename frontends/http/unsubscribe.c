@@ -48,8 +48,8 @@ static void show_result(int code, struct answer *answer)
              answer);
     } else if (code == DISPATCH_PERMISSION_DENIED || code == DISPATCH_FAILED_PRECONDITION) {
         show(403, "This link does not work",
-             "<p>It is incomplete, or the account has another address now. You can turn off mail "
-             "in " SETTINGS ".</p>",
+             "<p>It is incomplete or too old, or the account has another address now. You can turn "
+             "off mail in " SETTINGS ".</p>",
              answer);
     } else {
         show(503, "Please try again", "<p>The server cannot save this right now.</p>" BUTTON,

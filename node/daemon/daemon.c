@@ -22,6 +22,7 @@
 #include "services/files/files.h"
 #include "services/hooks/hooks.h"
 #include "services/job_list.h"
+#include "services/keyring/keyring.h"
 #include "services/notifications/notifications.h"
 #include "services/presence/presence.h"
 
@@ -47,7 +48,18 @@
 
 static void post_event(void *context, struct peer_event *event)
 {
-    node_post_event(context, event);
+    struct daemon *daemon = context;
+    if (event->kind == PEER_EVENT_DIAL_UP) {
+        keyring_greet(daemon->dispatch, event->peer); /* ahead of the node's first message */
+    } else if (event->kind == PEER_EVENT_HELLO) {
+        const uint32_t announced = event->hello.command_format;
+        const uint32_t readable = event->hello.readable_format;
+        keyring_note_format(daemon->dispatch, event->peer, event->epoch,
+                            readable > announced ? readable : announced);
+    } else if (event->kind == PEER_EVENT_STREAM_LOST) {
+        keyring_note_format(daemon->dispatch, event->peer, event->epoch, 0);
+    }
+    node_post_event(daemon->node, event);
 }
 
 /* Before create_peer() there is no loop, and nothing calls this. */
@@ -120,7 +132,7 @@ static int create_node(struct daemon *daemon, char *error, size_t error_size)
 static void take_note(void *context, raft_member from, struct bytes note)
 {
     if (!dispatch_verify_take_note(context, from, note) &&
-        !agreement_take_note(context, from, note)) {
+        !agreement_take_note(context, from, note) && !keyring_take_note(context, note)) {
         dispatch_take_note(context, from, note);
     }
 }
@@ -179,7 +191,7 @@ static int create_peer(struct daemon *daemon, char *error, size_t error_size)
         .command_format = status.announced_format,
         .readable_format = COMMAND_FORMAT_VERSION,
         .election_timeout_ms = (uint32_t)(config->raft.election_timeout_ns / NS_PER_MS),
-        .receiver = {.post = post_event, .context = daemon->node},
+        .receiver = {.post = post_event, .context = daemon},
         .take_note = take_note,
         .note_context = daemon->dispatch,
         .note_refusal = daemon_audit_refusal,

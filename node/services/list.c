@@ -12,6 +12,7 @@
 #include "services/groups/groups.h"
 #include "services/hooks/hooks.h"
 #include "services/import/import.h"
+#include "services/keyring/keyring.h"
 #include "services/kv/kv.h"
 #include "services/mail/mail.h"
 #include "services/make_private/make_private.h"
@@ -30,6 +31,7 @@
 
 const struct service *const services[] = {
     &agreement_service,
+    &keyring_service,
     &cluster_service,
     &kv_service,
     &messages_service,

@@ -164,19 +164,21 @@ static void get_read(struct work *work)
 
 /* ---- StopMail ---- */
 
-/* Apply decides. The method has no limit, so these checks keep a wrong code, and the repeats of a
- * right one, out of the log. Errors: ERR_NOT_FOUND (the proof is wrong), those of the store. */
-static int check_stop(struct chat *chat, const struct notifications_change *change, bool *is_done)
+/* Only this node checks the seal, since apply has no keyring. The method has no limit, so `is_done`
+ * keeps repeats out of the log. Errors: ERR_NOT_FOUND (the code is wrong), those of the store. */
+static int check_stop(struct dispatch *dispatch, const struct stop_code *code,
+                      uint8_t proof[ACCOUNT_KEY_BYTES], bool *is_done)
 {
-    const struct reader_key reader = reader_key_of(change->user_id);
+    struct chat *chat = dispatch->chat;
+    const struct reader_key reader = reader_key_of(code->user_id);
     struct buf key = {0};
     struct buf memory = {0};
     struct account account;
     struct notification_settings settings;
     int rc = chat_get_record(chat, RECORD_KEY(missed_key_record), &key);
-    rc = rc == 0 ? chat_find_account(chat, change->user_id, &memory, &account) : rc;
-    if (rc == 0 && !notifications_is_proof(buf_bytes(&key), &account, change->proof)) {
-        rc = ERR_NOT_FOUND;
+    rc = rc == 0 ? chat_find_account(chat, code->user_id, &memory, &account) : rc;
+    if (rc == 0) {
+        rc = stop_code_check(dispatch, buf_bytes(&key), &account, code, proof);
     }
     buf_reset(&memory);
     rc = rc == 0 ? CHAT_READ(chat, &memory, &settings, notification_settings_record, &reader) : rc;
@@ -202,12 +204,14 @@ static void stop_caught_up(struct catch_up *catch_up, const struct dispatch_stat
     }
     const Raftogram__V1__StopMailRequest *request = (const void *)work->call->request;
     uint8_t proof[ACCOUNT_KEY_BYTES];
-    struct notifications_change change = {.operation = NOTIFICATIONS_STOP_MAIL,
-                                          .proof = {proof, sizeof(proof)}};
+    struct stop_code code = {0};
     bool is_done = false;
-    const int rc = stop_code_parse(request->code, &change.user_id, proof)
-                       ? check_stop(work->dispatch->chat, &change, &is_done)
+    const int rc = stop_code_parse(request->code, &code)
+                       ? check_stop(work->dispatch, &code, proof, &is_done)
                        : ERR_NOT_FOUND;
+    struct notifications_change change = {.operation = NOTIFICATIONS_STOP_MAIL,
+                                          .user_id = code.user_id,
+                                          .proof = {proof, sizeof(proof)}};
     if (rc == ERR_NOT_FOUND) {
         (void)work_refuse(work, COMMAND_MAIL_CODE_INVALID);
     } else if (rc != 0) {

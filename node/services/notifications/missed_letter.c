@@ -124,7 +124,7 @@ static void add_unsubscribe(struct letter *letter, struct bytes key, const struc
 {
     buf_printf(&letter->url,
                "%s" NOTIFICATIONS_STOP_PATH "?code=", letter->dispatch->options.public_url);
-    stop_code_append(key, account, &letter->url);
+    stop_code_append(letter->dispatch, key, account, &letter->url);
     buf_printf(&letter->text, "<%s>", buf_text(&letter->url));
     mail_add_header(letter->mail, "List-Unsubscribe", buf_text(&letter->text));
     mail_add_header(letter->mail, "List-Unsubscribe-Post", "List-Unsubscribe=One-Click");

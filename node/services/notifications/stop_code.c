@@ -1,28 +1,60 @@
-/* Writes and reads the code of an unsubscribe link. */
+/* Writes and reads the code of an unsubscribe link. That of 0.2.0 has the secret itself in place of
+ * its seal, and is used while such a member is connected. */
 #include "services/notifications/stop_code.h"
 
+#include "auth/hmac.h"
 #include "base/base64.h"
+#include "base/errors.h"
+#include "services/keyring/keyring.h"
 
 #include <string.h>
 
-void stop_code_append(struct bytes key, const struct account *account, struct buf *out)
+#define PURPOSE "unsubscribe"
+
+void stop_code_append(struct dispatch *dispatch, struct bytes key, const struct account *account,
+                      struct buf *out)
 {
+    struct keyring ring;
     uint8_t secret[ACCOUNT_KEY_BYTES];
+    uint8_t seal[KEYRING_SEAL_BYTES] = {0};
+    keyring_get(dispatch, &ring);
     notifications_derive_secret(key, account, secret);
+    out->failed |=
+        keyring_seal(&ring.keys[0], PURPOSE, (struct bytes){secret, sizeof(secret)}, seal) != 0;
+    const uint8_t *shown = keyring_has_old_member(dispatch) ? secret : seal;
     buf_append(out, account->id.data, account->id.size);
     buf_append_byte(out, '.');
-    base64_append(out, (struct bytes){secret, sizeof(secret)}, BASE64_URL);
+    base64_append(out, (struct bytes){shown, ACCOUNT_KEY_BYTES}, BASE64_URL);
 }
 
-bool stop_code_parse(const char *code, struct bytes *user_id, uint8_t proof[ACCOUNT_KEY_BYTES])
+bool stop_code_parse(const char *text, struct stop_code *out)
 {
-    uint8_t secret[ACCOUNT_KEY_BYTES];
-    const char *dot = strchr(code, '.');
-    if (dot == NULL || base64_decoded_size(bytes_of_text(dot + 1)) != sizeof(secret) ||
-        !base64_decode(bytes_of_text(dot + 1), BASE64_URL, secret)) {
+    const char *dot = strchr(text, '.');
+    if (dot == NULL || base64_decoded_size(bytes_of_text(dot + 1)) != sizeof(out->seal) ||
+        !base64_decode(bytes_of_text(dot + 1), BASE64_URL, out->seal)) {
         return false;
     }
-    *user_id = (struct bytes){code, (size_t)(dot - code)};
-    account_subject_key((struct bytes){secret, sizeof(secret)}, proof);
-    return account_is_id(*user_id);
+    out->user_id = (struct bytes){text, (size_t)(dot - text)};
+    return account_is_id(out->user_id);
+}
+
+int stop_code_check(struct dispatch *dispatch, struct bytes key, const struct account *account,
+                    const struct stop_code *code, uint8_t proof[ACCOUNT_KEY_BYTES])
+{
+    if (key.size != NOTIFICATIONS_KEY_BYTES || (account->flags & ACCOUNT_IS_ERASED) != 0) {
+        return ERR_NOT_FOUND;
+    }
+    struct keyring ring;
+    uint8_t memory[ACCOUNT_KEY_BYTES];
+    const struct bytes secret = {memory, sizeof(memory)};
+    keyring_get(dispatch, &ring);
+    notifications_derive_secret(key, account, memory);
+    int rc = keyring_check(&ring, PURPOSE, secret, (struct bytes){code->seal, sizeof(code->seal)});
+    if (hmac_is_equal(secret.data, code->seal, secret.size) && keyring_has_old_member(dispatch)) {
+        rc = 0;
+    }
+    if (rc == 0) {
+        account_subject_key(secret, proof);
+    }
+    return rc;
 }

@@ -1,13 +1,16 @@
-/* The form of a ticket: its fields, then their HMAC, in base64url. */
+/* The form of a ticket: its fields with their seal, then their HMAC, in base64url. */
 #include "services/slack/ticket.h"
 
 #include "auth/hmac.h"
 #include "base/base64.h"
+#include "base/errors.h"
 #include "chat/record_codec.h"
 
 #include <string.h>
 
 #define TICKET_BYTES_MAX 896
+#define SEAL_PURPOSE "ticket"
+#define SUFFIX_BYTES (1 + KEYRING_SEAL_BYTES)
 
 struct wire {
     struct bytes token_id;
@@ -37,6 +40,31 @@ static bool sign(const struct ticket_signer *signer, struct bytes content,
     return hmac_sha256((struct bytes){signer->key, sizeof(signer->key)}, content, out) == 0;
 }
 
+/* The seal follows a 0 byte at the end of a field that has space for it. 0.2.0 reads that field as
+ * a string, or not at all, and so accepts the ticket. */
+static struct bytes *carrier_of(struct wire *wire)
+{
+    return wire->purpose == TICKET_UPLOAD ? &wire->about : &wire->first;
+}
+
+/* `out` is empty. The seal covers the fields as they are without it. */
+static void encode_sealed(const struct keyring_key *key, struct wire wire, struct buf *out)
+{
+    struct bytes *carrier = carrier_of(&wire);
+    struct buf field = {0};
+    uint8_t suffix[SUFFIX_BYTES] = {0};
+    record_encode(fields, RECORD_COUNT(fields), &wire, out);
+    const bool is_sealed =
+        !buf_failed(out) && keyring_seal(key, SEAL_PURPOSE, buf_bytes(out), suffix + 1) == 0;
+    buf_append(&field, carrier->data, carrier->size);
+    buf_append(&field, suffix, sizeof(suffix));
+    *carrier = buf_bytes(&field);
+    buf_reset(out);
+    record_encode(fields, RECORD_COUNT(fields), &wire, out);
+    out->failed |= !is_sealed || buf_failed(&field);
+    buf_finish(&field);
+}
+
 void ticket_append(const struct ticket_signer *signer, const struct ticket *ticket, struct buf *out)
 {
     struct wire wire = {.token_id = {signer->token_id, sizeof(signer->token_id)},
@@ -55,7 +83,7 @@ void ticket_append(const struct ticket_signer *signer, const struct ticket *tick
     }
     struct buf data = {0};
     uint8_t mac[HMAC_SHA256_BYTES] = {0};
-    record_encode(fields, RECORD_COUNT(fields), &wire, &data);
+    encode_sealed(&signer->sealer, wire, &data);
     out->failed |= !sign(signer, buf_bytes(&data), mac);
     buf_append(&data, mac, sizeof(mac));
     out->failed |= buf_failed(&data);
@@ -110,12 +138,30 @@ bool ticket_is_signed(const struct ticket_signer *signer, struct bytes text)
     uint8_t memory[TICKET_BYTES_MAX];
     uint8_t mac[HMAC_SHA256_BYTES];
     const struct bytes content = decode(text, memory);
-    if (content.size == 0 || !sign(signer, content, mac)) {
-        return false;
+    return content.size > 0 && sign(signer, content, mac) &&
+           hmac_is_equal(mac, memory + content.size, sizeof(mac));
+}
+
+int ticket_check_seal(const struct keyring *ring, struct bytes text)
+{
+    uint8_t memory[TICKET_BYTES_MAX];
+    struct wire wire;
+    if (record_decode(fields, RECORD_COUNT(fields), decode(text, memory), &wire) != 0 ||
+        carrier_of(&wire)->size < SUFFIX_BYTES) {
+        return ERR_NOT_FOUND;
     }
-    volatile uint8_t difference = 0; /* in constant time */
-    for (size_t i = 0; i < sizeof(mac); i++) {
-        difference |= mac[i] ^ memory[content.size + i];
+    struct bytes *carrier = carrier_of(&wire);
+    carrier->size -= SUFFIX_BYTES;
+    const uint8_t *suffix = (const uint8_t *)carrier->data + carrier->size;
+    if (suffix[0] != 0) {
+        return ERR_NOT_FOUND;
     }
-    return difference == 0;
+    struct buf content = {0};
+    record_encode(fields, RECORD_COUNT(fields), &wire, &content);
+    const int rc = buf_failed(&content)
+                       ? ERR_NOMEM
+                       : keyring_check(ring, SEAL_PURPOSE, buf_bytes(&content),
+                                       (struct bytes){suffix + 1, KEYRING_SEAL_BYTES});
+    buf_finish(&content);
+    return rc;
 }

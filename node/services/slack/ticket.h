@@ -1,12 +1,14 @@
 /* Tickets: what the URL of a socket, an upload or a response carries in place of a token.
  *
  * A ticket names an API token by its id, and is signed with a key that is derived from the token's
- * hash and the cluster's secret. So every node can check it, it ends with the token, and neither
- * the token's holder nor the reader of an export can make one. Its content is not secret. */
+ * hash and the cluster's secret. So every node can check it, it ends with the token, and the
+ * token's holder cannot make one. A backup has both, so a ticket also has a seal from the keyring.
+ * Its content is not secret. */
 #ifndef RAFTOGRAM_SERVICES_SLACK_TICKET_H
 #define RAFTOGRAM_SERVICES_SLACK_TICKET_H
 
 #include "dispatch/dispatch.h"
+#include "services/keyring/keyring.h"
 
 #define TICKET_SOCKET_MS UINT64_C(30000)
 #define TICKET_UPLOAD_MS (UINT64_C(30) * 60000)
@@ -47,6 +49,7 @@ struct ticket {
 struct ticket_signer {
     uint8_t token_id[TICKET_TOKEN_ID_BYTES];
     uint8_t key[TICKET_KEY_BYTES];
+    struct keyring_key sealer;
 };
 
 /* Appends the ticket in base64url. Any thread; no I/O. Without memory, `out` fails. */
@@ -58,6 +61,8 @@ bool ticket_parse(struct bytes text, struct ticket *ticket,
                   uint8_t token_id[TICKET_TOKEN_ID_BYTES]);
 /* True if this signer has made `text`, which ticket_parse() accepts. */
 bool ticket_is_signed(const struct ticket_signer *signer, struct bytes text);
+/* Checks the seal of such a text. Errors: those of keyring_check(). */
+int ticket_check_seal(const struct keyring *ring, struct bytes text);
 
 /* ---- ticket_checks.c ---- */
 

@@ -105,6 +105,9 @@ static int derive_signer(const struct steps *steps, struct ticket_signer *out)
     struct buf secret = {0};
     int rc = chat_get_record(steps->dispatch->chat, RECORD_KEY(ticket_secret_record), &secret);
     if (rc == 0) {
+        struct keyring ring;
+        keyring_get(steps->dispatch, &ring);
+        out->sealer = ring.keys[0];
         memcpy(out->token_id, steps->digest, sizeof(out->token_id));
         rc = hmac_sha256(buf_bytes(&secret), (struct bytes){steps->digest, sizeof(steps->digest)},
                          out->key);
@@ -163,6 +166,17 @@ static void refuse(struct steps *steps, enum auth_result result)
     end(steps);
 }
 
+/* Errors: ERR_NOT_FOUND (no node has issued the ticket), ERR_NOMEM. */
+static int check_origin(const struct steps *steps)
+{
+    if (!ticket_is_signed(&steps->check->signer, steps->text)) {
+        return ERR_NOT_FOUND;
+    }
+    struct keyring ring;
+    keyring_get(steps->dispatch, &ring);
+    return keyring_has_old_member(steps->dispatch) ? 0 : ticket_check_seal(&ring, steps->text);
+}
+
 static enum auth_result verify(struct steps *steps)
 {
     struct ticket_check *check = steps->check;
@@ -174,8 +188,11 @@ static enum auth_result verify(struct steps *steps)
         rc = derive_signer(steps, &check->signer);
     }
     buf_finish(&memory);
-    if (rc != 0 || !ticket_is_signed(&check->signer, steps->text)) {
-        return rc == 0 || rc == ERR_NOT_FOUND ? AUTH_TOKEN_INVALID : AUTH_NO_MEMORY;
+    if (rc == 0) {
+        rc = check_origin(steps);
+    }
+    if (rc != 0) {
+        return rc == ERR_NOT_FOUND ? AUTH_TOKEN_INVALID : AUTH_NO_MEMORY;
     }
     struct auth_rules *rules = auth_acquire(steps->dispatch->options.auth);
     const enum auth_result result =

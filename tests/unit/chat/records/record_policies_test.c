@@ -225,6 +225,32 @@ static void test_the_manual_says_what_an_erasure_leaves(void **state)
                      describe_erasure);
 }
 
+/* The first column of the table has the names, in backticks. */
+static void test_the_security_policy_has_every_type_with_a_secret(void **state)
+{
+    struct buf page = {0};
+    struct buf names = {0};
+    char error[512];
+    if (text_file_read(TESTS_DIR "/../SECURITY.md", PAGE_BYTES_MAX, &page, error, sizeof(error)) !=
+        0) {
+        fail_msg("%s", error);
+    }
+    for (const char *line = strstr(buf_text(&page), "\n| record | ");
+         line != NULL && line[1] == '|'; line = strchr(line + 1, '\n')) {
+        buf_append(&names, line + 2, strcspn(line + 2, "|"));
+    }
+    const struct record_type *type;
+    for (size_t i = 0; (type = record_type_at(i)) != NULL; i++) {
+        char name[128];
+        snprintf(name, sizeof(name), "`%s`", type->name);
+        if (mentions(type, MEANS_SECRET) && strstr(buf_text(&names), name) == NULL) {
+            fail_msg("SECURITY.md must say what %s gives the reader of a backup", name);
+        }
+    }
+    buf_finish(&names);
+    buf_finish(&page);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -234,6 +260,7 @@ int main(void)
         cmocka_unit_test(test_the_manual_says_what_salvage_does),
         cmocka_unit_test(test_the_manual_says_what_a_restore_voids),
         cmocka_unit_test(test_the_manual_says_what_an_erasure_leaves),
+        cmocka_unit_test(test_the_security_policy_has_every_type_with_a_secret),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
