@@ -33,6 +33,7 @@ struct dump {
     uint64_t id_balance; /* the ids that messages give, less those that the store has for them */
     struct sorted_ids ids;
     int id_error;
+    struct buf *spare; /* NULL: the rows are no spares */
     uintptr_t window;
     size_t mapped_bytes;
 };
@@ -87,8 +88,31 @@ static int visit(struct dump *dump, const struct store_dump_row *row)
 
 /* ---- rows by key ---- */
 
+static int take_spare(struct dump *dump, const struct store_dump_row *row)
+{
+    /* The first log entry creates no channel, and no message has the sequence 0. */
+    const struct sorter_record nobody =
+        id_record_of(&(struct store_client_id){.channel_number = 1}, ID_BY_SEQUENCE);
+    uint8_t head[2 * FIELDS_INTEGER_BYTES_MAX];
+    size_t size = fields_put_integer(head, row->kind);
+    size += fields_put_integer(head + size, row->key.size);
+    buf_reset(dump->spare);
+    buf_append(dump->spare, head, size);
+    buf_append(dump->spare, row->key.data, row->key.size);
+    buf_append(dump->spare, row->body.data, row->body.size);
+    const struct store_dump_row spare = {.kind = STORE_DUMP_CLIENT_ID,
+                                         .key = {&nobody, sizeof(nobody)},
+                                         .body = buf_bytes(dump->spare),
+                                         .identity = row->identity,
+                                         .channel_number = row->kind};
+    return buf_failed(dump->spare) ? ERR_NOMEM : visit(dump, &spare);
+}
+
 static int take_row(struct dump *dump, const struct store_dump_row *row, uint64_t hash)
 {
+    if (dump->spare != NULL) {
+        return take_spare(dump, row);
+    }
     if (row->kind == STORE_DUMP_SUM) {
         struct store_sum sum;
         int rc = row_sum_decode(row->key, row->body, &sum);
@@ -100,14 +124,15 @@ static int take_row(struct dump *dump, const struct store_dump_row *row, uint64_
     return rc == 0 ? visit(dump, row) : rc;
 }
 
-static int dump_database(struct dump *dump, enum row_database database, enum store_dump_kind kind)
+static int dump_range(struct dump *dump, enum row_database database, enum store_dump_kind kind,
+                      struct bytes prefix)
 {
     MDB_cursor *cursor;
     int rc = store_read_cursor(dump->read, database, &cursor);
-    for (MDB_cursor_op op = MDB_FIRST; rc == 0; op = MDB_NEXT) {
-        MDB_val key = {0}, value = {0};
+    for (MDB_cursor_op op = prefix.size > 0 ? MDB_SET_RANGE : MDB_FIRST; rc == 0; op = MDB_NEXT) {
+        MDB_val key = store_val(prefix), value = {0};
         rc = store_cursor_get(dump->read->store, cursor, &key, &value, op);
-        if (rc != 0) {
+        if (rc != 0 || !bytes_has_prefix(store_bytes_of(key), prefix)) {
             return rc == ERR_NOT_FOUND ? 0 : rc;
         }
         struct store_dump_row row = {.kind = kind,
@@ -119,6 +144,11 @@ static int dump_database(struct dump *dump, enum row_database database, enum sto
         rc = rc == 0 ? take_row(dump, &row, hash) : rc;
     }
     return rc;
+}
+
+static int dump_database(struct dump *dump, enum row_database database, enum store_dump_kind kind)
+{
+    return dump_range(dump, database, kind, bytes_of_text(""));
 }
 
 /* ---- messages ---- */
@@ -261,5 +291,30 @@ int store_dump(struct store_read *read, const char *scratch_dir,
     if (rc == 0) {
         *out = head;
     }
+    return rc;
+}
+
+int store_dump_spares(struct store_read *read, const struct store_dump_head *head,
+                      struct bytes tags, const struct store_dump_visitor *visitor)
+{
+    struct buf spare = {0};
+    struct dump dump = {
+        .read = read,
+        .visitor = visitor,
+        .key_seed = checksum64(&head->meta.secret, sizeof(head->meta.secret)),
+        .spare = &spare,
+    };
+    const struct store_dump_row bracket = {
+        .kind = STORE_DUMP_BRACKET, .body = tags, .identity = UINT64_MAX};
+    int rc = take_spare(&dump, &bracket);
+    rc = rc == 0 ? dump_database(&dump, ROW_CHANNELS, STORE_DUMP_CHANNEL) : rc;
+    rc = rc == 0 ? dump_database(&dump, ROW_DELETED, STORE_DUMP_DELETED) : rc;
+    for (size_t at = 0; rc == 0 && at < tags.size; at += STORE_DUMP_TAG_BYTES) {
+        const struct bytes tag = {(const uint8_t *)tags.data + at, STORE_DUMP_TAG_BYTES};
+        rc = dump_range(&dump, ROW_RECORDS, STORE_DUMP_RECORD, tag);
+    }
+    rc = rc == 0 ? take_spare(&dump, &bracket) : rc;
+    buf_finish(&spare);
+    store_release_pages(read->store);
     return rc;
 }

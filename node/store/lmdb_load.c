@@ -1,7 +1,9 @@
 /* Builds a store from logical rows. They come sorted, so every page is written once and full. */
 #include "store/dump.h"
 
+#include "base/check.h"
 #include "base/errors.h"
+#include "store/gaps.h"
 #include "store/ids/sorted.h"
 #include "store/lmdb_internal.h"
 
@@ -26,7 +28,52 @@ struct store_loader {
     uint64_t channel_number; /* these two: of the last message */
     uint64_t sequence;
     struct sorted_ids ids;
+    struct store_gaps *gaps; /* NULL: every row must come */
 };
+
+static int open_file(int fd, struct store_lmdb_options options, struct store **out)
+{
+    char path[64];
+    char ignored[1];
+    (void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+    options.copy = path;
+    return store_lmdb_open(&options, out, ignored, sizeof(ignored));
+}
+
+int store_loaded_open(int fd, struct store **out)
+{
+    return open_file(fd, (struct store_lmdb_options){0}, out);
+}
+
+int store_loaded_create(int fd, uint64_t row_bytes, struct store **out)
+{
+    const struct store_lmdb_options options = {
+        .is_copy_writable = true,
+        .is_copy_new = true,
+        .map_bytes_max = row_bytes * MAP_FACTOR + MAP_SLACK_BYTES,
+    };
+    const int rc = open_file(fd, options, out);
+    if (rc == 0) { /* the file is nothing until its owner has synced and named it */
+        CHECK(mdb_env_set_flags(((struct lmdb_store *)*out)->env, MDB_NOSYNC, 1) == 0);
+    }
+    return rc;
+}
+
+int store_loaded_close(struct store *store, int fd, uint64_t *file_bytes)
+{
+    MDB_envinfo info;
+    MDB_stat stat;
+    CHECK(mdb_env_info(((struct lmdb_store *)store)->env, &info) == 0);
+    CHECK(mdb_env_stat(((struct lmdb_store *)store)->env, &stat) == 0);
+    store->ops->close(store);
+    /* LMDB need not write a page that was freed before its commit. */
+    const uint64_t size = (info.me_last_pgno + 1) * (uint64_t)stat.ms_psize;
+    if (ftruncate(fd, (off_t)size) != 0) {
+        return store_error_of(errno);
+    }
+    *file_bytes = size;
+    return store_file_clear_open_flags(fd);
+}
 
 int store_loader_create(int fd, const char *scratch_dir, const struct store_dump_head *head,
                         uint64_t row_bytes, struct store_loader **out)
@@ -38,20 +85,8 @@ int store_loader_create(int fd, const char *scratch_dir, const struct store_dump
     loader->fd = fd;
     loader->head = *head;
     loader->ids.scratch_dir = scratch_dir;
-    char path[64];
-    char ignored[1];
-    (void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-    const struct store_lmdb_options options = {
-        .copy = path,
-        .is_copy_writable = true,
-        .is_copy_new = true,
-        .map_bytes_max = row_bytes * MAP_FACTOR + MAP_SLACK_BYTES,
-    };
-    int rc = store_lmdb_open(&options, &loader->store, ignored, sizeof(ignored));
-    struct lmdb_store *store = (struct lmdb_store *)loader->store;
-    /* The file is nothing until its owner has synced and named it. */
-    rc = rc == 0 ? store_error_of(mdb_env_set_flags(store->env, MDB_NOSYNC, 1)) : rc;
-    rc = rc == 0 ? store_writer_begin(&loader->writer, store) : rc;
+    int rc = store_loaded_create(fd, row_bytes, &loader->store);
+    rc = rc == 0 ? store_writer_begin(&loader->writer, (struct lmdb_store *)loader->store) : rc;
     if (rc != 0) {
         store_loader_destroy(loader);
         return rc;
@@ -109,6 +144,10 @@ static int put_row(struct store_loader *loader, enum row_database database, stru
         return rc;
     }
     MDB_cursor *cursor = loader->cursors[database];
+    MDB_val wanted = store_val(key), value;
+    if (loader->gaps != NULL && mdb_cursor_get(cursor, &wanted, &value, MDB_SET) == 0) {
+        return 0; /* a spare that is not needed */
+    }
     rc = store_put_row(&loader->writer, cursor, database, key, body, MDB_APPEND);
     if (rc == store_error_of(MDB_KEYEXIST)) { /* it comes out of order */
         rc = store_put_row(&loader->writer, cursor, database, key, body, MDB_NOOVERWRITE);
@@ -138,8 +177,9 @@ static int add_message(struct store_loader *loader, struct bytes body)
         return rc;
     }
     const bool is_first = message.channel_number > loader->channel_number;
-    if (!is_first && (message.channel_number != loader->channel_number ||
-                      message.sequence != loader->sequence + 1)) {
+    const bool is_next = loader->gaps != NULL ? message.sequence > loader->sequence
+                                              : message.sequence == loader->sequence + 1;
+    if (!is_first && (message.channel_number != loader->channel_number || !is_next)) {
         return ERR_CORRUPT;
     }
     loader->channel_number = message.channel_number;
@@ -157,7 +197,7 @@ static int add_message(struct store_loader *loader, struct bytes body)
     return rc;
 }
 
-int store_loader_add(struct store_loader *loader, const struct store_dump_row *row)
+static int add_row(struct store_loader *loader, const struct store_dump_row *row)
 {
     switch (row->kind) {
     case STORE_DUMP_CHANNEL:
@@ -181,6 +221,24 @@ int store_loader_add(struct store_loader *loader, const struct store_dump_row *r
     }
 }
 
+void store_loader_allow_gaps(struct store_loader *loader, struct store_gaps *gaps)
+{
+    loader->gaps = gaps;
+}
+
+int store_loader_add(struct store_loader *loader, const struct store_dump_row *row)
+{
+    if (loader->gaps == NULL) {
+        return store_dump_is_spare(row) ? 0 : add_row(loader, row);
+    }
+    struct store_dump_row taken = *row;
+    const int rc = store_gaps_take_row(loader->gaps, &taken);
+    if (rc != 0) {
+        return rc == ERR_NOT_FOUND ? 0 : rc;
+    }
+    return add_row(loader, &taken);
+}
+
 static int put_ids(struct store_loader *loader)
 {
     int rc = 0;
@@ -199,15 +257,26 @@ static int put_ids(struct store_loader *loader)
 static int put_meta(struct store_loader *loader)
 {
     struct store_writer *writer = &loader->writer;
-    const struct store_meta *meta = &loader->head.meta;
-    const struct store_totals *totals = writer->state.totals;
-    if (store_state_hash(&writer->state) != loader->head.state_hash ||
-        meta->channel_count != totals[ROW_CHANNELS].rows ||
-        meta->message_count != totals[ROW_MESSAGES].rows ||
-        meta->value_count != totals[ROW_VALUES].rows) {
+    const struct store_meta *expected = &loader->head.meta;
+    struct store_meta *meta = &writer->state.meta;
+    const uint64_t missing_hash = loader->head.state_hash - store_state_hash(&writer->state);
+    *meta = *expected;
+    meta->channel_count = writer->state.totals[ROW_CHANNELS].rows;
+    meta->message_count = writer->state.totals[ROW_MESSAGES].rows;
+    meta->value_count = writer->state.totals[ROW_VALUES].rows;
+    /* Restored nodes compare this, so stores that lack different rows cannot form a cluster. */
+    meta->result_hash += missing_hash + expected->message_count - meta->message_count;
+    const bool is_whole = missing_hash == 0 && meta->channel_count == expected->channel_count &&
+                          meta->message_count == expected->message_count &&
+                          meta->value_count == expected->value_count;
+    if (!is_whole && (loader->gaps == NULL || loader->gaps->count == 0)) {
         return ERR_CORRUPT;
     }
-    writer->state.meta = *meta;
+    if (loader->gaps != NULL && missing_hash == 0) {
+        store_gaps_rule_out(loader->gaps, STORE_DUMP_CHANNEL);
+        store_gaps_rule_out(loader->gaps, STORE_DUMP_DELETED);
+        store_gaps_rule_out(loader->gaps, STORE_DUMP_RECORD);
+    }
     int rc = store_format_write(writer->store, writer->txn, &meta->secret);
     return rc == 0 ? store_state_write(writer->store, writer->txn, &writer->state) : rc;
 }
@@ -217,20 +286,9 @@ int store_loader_complete(struct store_loader *loader, uint64_t *file_bytes)
     int rc = put_ids(loader);
     rc = rc == 0 ? put_meta(loader) : rc;
     rc = rc == 0 ? commit(loader) : rc;
-    MDB_envinfo info;
-    MDB_stat stat;
-    rc = rc == 0 ? store_error_of(mdb_env_info(loader->writer.store->env, &info)) : rc;
-    rc = rc == 0 ? store_error_of(mdb_env_stat(loader->writer.store->env, &stat)) : rc;
-    if (rc != 0) {
-        return rc;
+    if (rc == 0) {
+        rc = store_loaded_close(loader->store, loader->fd, file_bytes);
+        loader->store = NULL;
     }
-    loader->store->ops->close(loader->store);
-    loader->store = NULL;
-    /* LMDB need not write a page that was freed before its commit. */
-    const uint64_t size = (info.me_last_pgno + 1) * (uint64_t)stat.ms_psize;
-    if (ftruncate(loader->fd, (off_t)size) != 0) {
-        return store_error_of(errno);
-    }
-    *file_bytes = size;
-    return store_file_clear_open_flags(loader->fd);
+    return rc;
 }

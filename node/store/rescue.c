@@ -124,6 +124,16 @@ static int rescue_rows(struct rescue *rescue)
 
 /* ---- the files ---- */
 
+static int fill_store(struct rescue *rescue, struct store *store)
+{
+    int rc = store_writer_begin(&rescue->writer, (struct lmdb_store *)store);
+    rc = rc == 0 ? rescue_rows(rescue) : rc;
+    if (rescue->writer.txn != NULL) {
+        rc = store_writer_end(&rescue->writer, rc);
+    }
+    return rc;
+}
+
 static int write_store(struct rescue *rescue, const char *dir)
 {
     const struct store_lmdb_options options = {.dir = dir,
@@ -134,11 +144,7 @@ static int write_store(struct rescue *rescue, const char *dir)
     if (rc != 0) {
         return rc;
     }
-    rc = store_writer_begin(&rescue->writer, (struct lmdb_store *)store);
-    rc = rc == 0 ? rescue_rows(rescue) : rc;
-    if (rescue->writer.txn != NULL) {
-        rc = store_writer_end(&rescue->writer, rc);
-    }
+    rc = fill_store(rescue, store);
     store->ops->close(store);
     return rc;
 }
@@ -180,6 +186,19 @@ int store_rescue(const char *dir, const struct store_rescue *options)
     store_scan_close(&rescue.scan);
     if (rc == 0 && rescue.findings == 0) {
         rescue_report(&rescue, "the structure of the store is rebuilt; nothing is lost");
+    }
+    return rc;
+}
+
+int store_rescue_dump(int fd, struct store *to, const struct store_rescue *options)
+{
+    char path[64];
+    (void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+    struct rescue rescue = {.options = options, .has_lost_ids = options->has_lost_ids};
+    int rc = store_scan_open(&rescue.scan, path);
+    if (rc == 0) {
+        rc = fill_store(&rescue, to);
+        store_scan_close(&rescue.scan);
     }
     return rc;
 }

@@ -24,6 +24,16 @@ struct store_rescue {
     /* Called many times a second. An error ends the work, which returns it. */
     int (*look)(void *context);
     void *context;
+
+    /* Only for store_rescue_dump(). Views last until the next call. */
+    bool has_lost_ids;
+    /* Takes a range of lost messages, in place of a line for each. */
+    void (*report_messages)(void *context, struct bytes channel_id, uint64_t first, uint64_t last);
+    /* Gives an id and a name to a channel of which only messages are left. It may put the channel
+     * into the trash, and raise its last sequence. */
+    int (*identify_channel)(void *context, struct store_channel *channel);
+    /* Gives a deleted channel that must exist, without its number. ERR_NOT_FOUND: no more. */
+    int (*next_deleted)(void *context, struct store_channel *out);
 };
 
 /* Replaces the closed store in `dir` if anything in it is damaged. Nothing else may use `dir`, and
@@ -31,5 +41,7 @@ struct store_rescue {
  * Errors: ERR_CORRUPT (the meta rows are beyond repair), ERR_VERSION, ERR_NO_SPACE, ERR_NOMEM,
  * ERR_IO, the callbacks'. */
 int store_rescue(const char *dir, const struct store_rescue *options);
+/* Fills the empty LMDB store `to` from the file of a loader that has allowed gaps (dump.h). */
+int store_rescue_dump(int fd, struct store *to, const struct store_rescue *options);
 
 #endif

@@ -196,6 +196,19 @@ static bool is_free_id(const struct lanes *lanes, struct bytes id)
     return is_free;
 }
 
+static struct store_channel measured_channel(const struct lane *lane)
+{
+    return (struct store_channel){
+        .number = lane->number,
+        .name = bytes_of_text(REBUILT_NAME),
+        .state = {.last_sequence = lane->last_found,
+                  .last_timestamp_ms = lane->last_found_ms,
+                  .trimmed_sequence = lane->first_found - 1,
+                  .first_timestamp_ms = lane->first_found_ms,
+                  .total_bytes = lane->found_bytes},
+    };
+}
+
 static int rebuild_channel(struct lanes *lanes, const struct lost_channel *lost)
 {
     struct lane *lane = is_free_id(lanes, lost->id) ? find_orphan(lanes, lost) : NULL;
@@ -207,17 +220,49 @@ static int rebuild_channel(struct lanes *lanes, const struct lost_channel *lost)
     if (lane == NULL) {
         return 0;
     }
-    const struct store_channel channel = {
-        .number = lane->number,
-        .id = lost->id,
-        .name = bytes_of_text(REBUILT_NAME),
-        .state = {.last_sequence = lane->last_found,
-                  .last_timestamp_ms = lane->last_found_ms,
-                  .trimmed_sequence = lane->first_found - 1,
-                  .first_timestamp_ms = lane->first_found_ms,
-                  .total_bytes = lane->found_bytes},
-    };
+    struct store_channel channel = measured_channel(lane);
+    channel.id = lost->id;
     return put_channel(lanes->rescue, lane, &channel);
+}
+
+static int identify_orphan(struct lanes *lanes, struct lane *lane)
+{
+    const struct store_rescue *options = lanes->rescue->options;
+    struct store_channel channel = measured_channel(lane);
+    const int rc = options->identify_channel(options->context, &channel);
+    if (rc != 0 || !is_free_id(lanes, channel.id)) {
+        return rc;
+    }
+    const struct bytes id = rescue_shown_id(lanes->rescue, channel.id);
+    rescue_report(lanes->rescue,
+                  "channel \"%.*s\": rebuilt from its messages %" PRIu64 " to %" PRIu64
+                  ", without its name and retention, and perhaps under a new id%s",
+                  (int)id.size, (const char *)id.data, lane->first_found, lane->last_found,
+                  channel.state.is_trashed ? "; it is in the trash: check who may read it" : "");
+    return put_channel(lanes->rescue, lane, &channel);
+}
+
+/* A deleted channel gets a past log index that no other has as its number. */
+static int add_lost_channels(struct lanes *lanes)
+{
+    const struct store_rescue *options = lanes->rescue->options;
+    uint64_t number = lanes->rescue->writer.state.meta.applied_index;
+    struct store_channel deleted;
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < lanes->count; i++) {
+        rc = is_orphan(&lanes->items[i]) ? identify_orphan(lanes, &lanes->items[i]) : 0;
+    }
+    while (rc == 0 && (rc = options->next_deleted(options->context, &deleted)) == 0) {
+        if (is_free_id(lanes, deleted.id)) {
+            while (find_lane(lanes, number) != NULL) {
+                number--;
+            }
+            deleted.number = number;
+            struct lane *lane = find_or_add_lane(lanes, number);
+            rc = lane != NULL ? put_channel(lanes->rescue, lane, &deleted) : ERR_NOMEM;
+        }
+    }
+    return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
 /* ---- messages ---- */
@@ -303,13 +348,23 @@ static int put_substitute(struct lanes *lanes, struct lane *lane)
 
 static int fill_gap(struct lanes *lanes, struct lane *lane, uint64_t last)
 {
+    if (lane->sequence >= last) {
+        return 0;
+    }
+    const struct store_rescue *options = lanes->rescue->options;
+    const struct bytes id = rescue_shown_id(lanes->rescue, bytes_of_text(lane->id));
+    if (options->report_messages != NULL) {
+        options->report_messages(options->context, id, lane->sequence + 1, last);
+    }
     int rc = 0;
     while (rc == 0 && lane->sequence < last) {
-        const struct bytes id = rescue_shown_id(lanes->rescue, bytes_of_text(lane->id));
         rc = put_substitute(lanes, lane);
-        rescue_report(lanes->rescue,
-                      "message %" PRIu64 " of channel \"%.*s\": left out; it appears as deleted",
-                      lane->sequence, (int)id.size, (const char *)id.data);
+        if (options->report_messages == NULL) {
+            rescue_report(lanes->rescue,
+                          "message %" PRIu64
+                          " of channel \"%.*s\": left out; it appears as deleted",
+                          lane->sequence, (int)id.size, (const char *)id.data);
+        }
     }
     return rc;
 }
@@ -450,6 +505,7 @@ static int rescue_lanes(struct rescue *rescue, struct lanes *lanes)
     for (size_t i = 0; rc == 0 && i < lanes->lost_count; i++) {
         rc = rebuild_channel(lanes, &lanes->lost[i]);
     }
+    rc = rc == 0 && rescue->options->identify_channel != NULL ? add_lost_channels(lanes) : rc;
     rc = rc == 0 ? store_scan_rows(&rescue->scan, ROW_MESSAGES, copy_message, lanes) : rc;
     for (size_t i = 0; rc == 0 && i < lanes->count; i++) {
         rc = finish_lane(lanes, &lanes->items[i]);
