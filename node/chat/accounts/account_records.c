@@ -3,6 +3,8 @@
 #include "base/errors.h"
 #include "base/sha256.h"
 #include "chat/accounts/account.h"
+#include "chat/accounts/newcomers.h"
+#include "chat/records/checker.h"
 #include "chat/records/checking.h"
 
 #include <assert.h>
@@ -11,6 +13,99 @@ static_assert(sizeof(struct account_owned) == 1 + ACCOUNT_KEY_BYTES + 8, "stored
 static_assert(sizeof(struct account_holders) == 8 + ACCOUNT_ID_BYTES_MAX, "stored as it is");
 
 #define VALUE_USER_ID VALUE_BYTES("user_id", MEANS_USER_ID, ACCOUNT_ID_BYTES_MAX)
+
+/* ---- gaps: closing the ways in that absent records would open ---- */
+
+/* Every account has a standing, and few other subjects do. */
+static bool may_have_had_account(struct checker *checker, struct bytes id, const uint8_t *key)
+{
+    const struct record_key standing = RECORD_KEY(standing_record, key);
+    return account_is_id(id) && checker_may_have_lost(checker, RECORD_KEY(account_record, id)) &&
+           (checker_has(checker, standing) || (checker_is_in_gap(checker, standing) &&
+                                               !checker_options_of(checker)->has_no_accounts));
+}
+
+static void replace_if_lost(struct checker *checker, const struct checked_subject *subject)
+{
+    const struct bytes id = subject->id;
+    if (!may_have_had_account(checker, id, subject->key)) {
+        return;
+    }
+    const struct account account = {
+        .id = id,
+        .flags = ACCOUNT_IS_DISABLED |
+                 (subject->is_erased ? ACCOUNT_IS_ERASED : ACCOUNT_IS_UNCLAIMED) |
+                 (subject->is_guest ? ACCOUNT_IS_GUEST : 0u),
+    };
+    CHECKER_REQUIRE(checker, &account, account_record, id);
+    if (!subject->is_erased) {
+        checker_report_loss(checker, "account \"%.*s\": %s", (int)id.size, (const char *)id.data,
+                            account_record.if_lost);
+    }
+}
+
+static void replace_accounts(struct checker *checker)
+{
+    checker_each_subject(checker, replace_if_lost);
+}
+
+/* An account says itself whether it is disabled. */
+static void disable_subject(struct checker *checker, const struct checked_subject *found)
+{
+    const struct bytes subject = found->id;
+    const uint8_t *key = found->key;
+    if (checker_may_have_lost(checker, RECORD_KEY(standing_record, key)) &&
+        !(account_is_id(subject) && checker_has(checker, RECORD_KEY(account_record, subject)))) {
+        const struct account_standing standing = {.is_disabled = 1};
+        CHECKER_REQUIRE(checker, &standing, standing_record, key);
+        checker_report_loss(checker, "subject \"%.*s\": now disabled; enable it if it was enabled",
+                            (int)subject.size, (const char *)subject.data);
+    }
+}
+
+static void disable_subjects(struct checker *checker)
+{
+    checker_each_subject(checker, disable_subject);
+}
+
+static void refuse_newcomers(struct checker *checker)
+{
+    const struct account_standing standing = {.is_disabled = NEWCOMERS_ARE_REFUSED};
+    uint8_t key[ACCOUNT_KEY_BYTES];
+    account_subject_key(bytes_of_text(NEWCOMERS_SUBJECT), key);
+    CHECKER_REQUIRE(checker, &standing, standing_record, key);
+}
+
+static void restore_identities(struct checker *checker)
+{
+    CHECKER_EACH (checker, record, account_record) {
+        struct account account;
+        CHECKER_DECODE(account_record, record, &account);
+        for (size_t at = 0; at < account.identities.size; at += ACCOUNT_HASH_BYTES) {
+            const struct record_key key =
+                RECORD_KEY(identity_record, (const uint8_t *)account.identities.data + at);
+            if (checker_may_have_lost(checker, key)) {
+                checker_require(checker, key, account.id);
+            }
+        }
+    }
+    refuse_newcomers(checker);
+}
+
+static void use_setup_code(struct checker *checker)
+{
+    const uint8_t *hash = checker_options_of(checker)->setup_code_hash;
+    if (hash == NULL) {
+        checker_report_loss(checker, "setup code: this configuration has none that can be read; "
+                                     "give the nodes a new one BEFORE they start, because a used "
+                                     "one would register an admin again");
+    } else if (checker_may_have_lost(checker, RECORD_KEY(used_setup_code_record, hash))) {
+        checker_require(checker, RECORD_KEY(used_setup_code_record, hash), CHECKER_MARK);
+        checker_report_loss(checker, "setup code: that of this configuration now counts as used");
+    }
+}
+
+/* ---- accounts ---- */
 
 static const struct record_field account_fields[] = {
     RECORD_INTERNAL(account, id, ACCOUNT_ID_BYTES_MAX),
@@ -35,10 +130,12 @@ static bool is_account(const void *value)
            account->identities.size % ACCOUNT_HASH_BYTES == 0;
 }
 
-/* It keeps the id, and with it the memberships, from a newcomer. */
+/* It keeps the id, and with it the memberships, from a newcomer. Without a password, only an
+ * unclaimed account takes a reset invite. */
 static void replace_account(struct checker *checker, const struct record *lost)
 {
-    const struct account account = {.id = lost->parts.person, .flags = ACCOUNT_IS_DISABLED};
+    const struct account account = {.id = lost->parts.person,
+                                    .flags = ACCOUNT_IS_DISABLED | ACCOUNT_IS_UNCLAIMED};
     if (account_is_id(account.id)) {
         CHECKER_REQUIRE(checker, &account, account_record, account.id);
     }
@@ -54,6 +151,9 @@ const struct record_type account_record = {
     .if_lost = "now disabled, without name, password and roles; enable it, set its roles, and send "
                "a reset invite",
     .replace_lost = replace_account,
+    .has_spare = true,
+    .close_gap = replace_accounts,
+    .if_gap = "left out if no message or record names it; invite the person again",
     .on_erasure = POLICY_CHANGED("only the user id stays, and is never given out again"),
     .on_channel_deletion = POLICY_UNRELATED,
     .on_restore = RESTORE_KEEPS,
@@ -98,10 +198,27 @@ const struct record_type standing_record = {
                "that all who were disabled still are",
     .replace_lost = replace_standing,
     .reconcile = reconcile_standings,
+    .has_spare = true,
+    .close_gap = disable_subjects,
+    .if_gap = "a disabled subject that has no account, and that no message or record names, must "
+              "be disabled again",
     .on_erasure = POLICY_KEPT("the id stays disabled and taken"),
     .on_channel_deletion = POLICY_UNRELATED,
     .on_restore = RESTORE_KEEPS,
 };
+
+/* The substitute for a lost account stays with the provider if an identity leads to it. */
+static void reconcile_identities(struct checker *checker)
+{
+    CHECKER_EACH (checker, record, identity_record) {
+        struct account account;
+        if (CHECKER_FIND(checker, &account, account_record, record->value) &&
+            (account.flags & ACCOUNT_IS_UNCLAIMED) != 0) {
+            account.flags = (account.flags & ~(uint64_t)ACCOUNT_IS_UNCLAIMED) | ACCOUNT_IS_EXTERNAL;
+            CHECKER_REQUIRE(checker, &account, account_record, record->value);
+        }
+    }
+}
 
 const struct record_type identity_record = {
     .name = "single sign-on identity",
@@ -111,6 +228,10 @@ const struct record_type identity_record = {
     .on_export = NOT_EXPORTED,
     .if_lost =
         "left out; its next login creates a new account: disable that if the old one is disabled",
+    .reconcile = reconcile_identities,
+    .has_spare = true,
+    .close_gap = restore_identities,
+    .if_gap = NEWCOMERS_IF_GAP,
     .on_erasure = POLICY_REMOVED,
     .on_channel_deletion = POLICY_UNRELATED,
     .on_restore = RESTORE_KEEPS,
@@ -175,6 +296,9 @@ const struct record_type used_setup_code_record = {
     .on_export = NOT_EXPORTED,
     .if_lost = RECORD_MARK_REPLACED,
     .replace_lost = record_replace_mark,
+    .has_spare = true,
+    .close_gap = use_setup_code,
+    .if_gap = "never configure an earlier setup code again",
     .on_erasure = POLICY_UNRELATED,
     .on_channel_deletion = POLICY_UNRELATED,
     .on_restore = RESTORE_KEEPS,
@@ -252,6 +376,9 @@ const struct record_type erased_identity_record = {
     .on_export = NOT_EXPORTED,
     .if_lost = RECORD_MARK_REPLACED,
     .replace_lost = record_replace_mark,
+    .has_spare = true,
+    .close_gap = refuse_newcomers,
+    .if_gap = NEWCOMERS_IF_GAP,
     .on_erasure = POLICY_KEPT("this keyed hash refuses the logins of the identity"),
     .on_channel_deletion = POLICY_UNRELATED,
     .on_restore = RESTORE_KEEPS,
@@ -265,6 +392,9 @@ const struct record_type hash_key_record = {
     .on_export = NOT_EXPORTED,
     .if_lost = "left out; erased people can now log in to new accounts, and the next import needs "
                "-user for everybody",
+    .has_spare = true,
+    .close_gap = refuse_newcomers,
+    .if_gap = NEWCOMERS_IF_GAP,
     .on_erasure = POLICY_UNRELATED,
     .on_channel_deletion = POLICY_UNRELATED,
     .on_restore = RESTORE_KEEPS,
@@ -299,6 +429,7 @@ const struct record_type imported_user_record = {
     .value = {VALUE_USER_ID},
     .on_export = NOT_EXPORTED,
     .if_lost = "left out; the next import needs -user for this person",
+    .has_spare = true,
     .on_erasure = POLICY_KEPT("no import may bring the person back"),
     .on_channel_deletion = POLICY_UNRELATED,
     .on_restore = RESTORE_KEEPS,

@@ -26,6 +26,24 @@ static bool is_conversation(const void *value)
            conversation_is_key_or_none(conversation->newest);
 }
 
+/* Any of them may have been archived, or had a policy. Private ones follow from their members. */
+static void archive_channels(struct checker *checker)
+{
+    const struct conversation archived = {.flags = CONVERSATION_IS_ARCHIVED |
+                                                   CONVERSATION_IS_ARCHIVED_BY_MANAGE};
+    const struct checked_channel *channel;
+    for (size_t i = 0; (channel = checker_channel_at(checker, i)) != NULL; i++) {
+        if (!conversation_is_marked(channel->id) &&
+            checker_may_have_lost(checker, RECORD_KEY(conversation_record, channel->life))) {
+            CHECKER_REQUIRE(checker, &archived, conversation_record, channel->life);
+            checker_report_loss(checker,
+                                "channel \"%.*s\": now archived, because its settings may be lost; "
+                                "unarchive it, and set its policy again",
+                                (int)channel->id.size, (const char *)channel->id.data);
+        }
+    }
+}
+
 const struct record_type conversation_record = {
     .name = "conversation",
     .format = 6,
@@ -35,6 +53,10 @@ const struct record_type conversation_record = {
     .on_export = EXPORTED,
     .if_lost = "left out with the topic, the policy and the archiving; the oldest member now owns "
                "a private channel, and new members see no history: set these again",
+    .has_spare = true,
+    .close_gap = archive_channels,
+    .if_gap = "left out with the topic, the policy and the owner; new members of a private channel "
+              "see no history",
     .on_erasure = POLICY_KEPT(
         "a public channel names its creator, a direct one its members, and a policy its posters"),
     .on_channel_deletion = POLICY_REMOVED,
@@ -73,6 +95,18 @@ const struct record_type direct_channel_record = {
     .on_restore = RESTORE_KEEPS,
 };
 
+static void reserve_id(struct checker *checker, const struct checked_subject *subject)
+{
+    if (checker_may_have_lost(checker, RECORD_KEY(past_member_record, subject->key))) {
+        checker_require(checker, RECORD_KEY(past_member_record, subject->key), CHECKER_MARK);
+    }
+}
+
+static void reserve_ids(struct checker *checker)
+{
+    checker_each_subject(checker, reserve_id);
+}
+
 const struct record_type past_member_record = {
     .name = "past member",
     .format = 6,
@@ -81,6 +115,9 @@ const struct record_type past_member_record = {
     .on_export = NOT_EXPORTED,
     .if_lost = RECORD_MARK_REPLACED,
     .replace_lost = record_replace_mark,
+    .has_spare = true,
+    .close_gap = reserve_ids,
+    .if_gap = "no new account can take an id that a message or record names",
     .on_erasure = POLICY_KEPT("the id stays disabled and taken"),
     .on_channel_deletion = POLICY_KEPT("no new account may take the id of a past member"),
     .on_restore = RESTORE_KEEPS,

@@ -2,6 +2,7 @@
  * which the channel's conversation describes. */
 #include "base/array.h"
 #include "chat/channels/conversation.h"
+#include "chat/records/checker.h"
 #include "chat/records/checking.h"
 
 static const struct bytes none = {0};
@@ -142,23 +143,52 @@ static void guess_settings(struct members *members, struct buf *people, struct c
     out->people = buf_bytes(people);
 }
 
+static bool is_account_lost(struct checker *checker, const struct member *member)
+{
+    const struct bytes id = member->record.subject;
+    struct account account;
+    return account_is_id(id) && checker_is_in_gap(checker, RECORD_KEY(account_record, id)) &&
+           CHECKER_FIND(checker, &account, account_record, id) &&
+           (account.flags & ACCOUNT_IS_DISABLED) != 0;
+}
+
+/* A member could take the channel over from an owner whom only a gap has disabled. */
+static bool is_owner_lost(struct checker *checker, const struct members *members, struct bytes key)
+{
+    const struct member *owner = find_member(members, key);
+    if (owner == NULL || !is_account_lost(checker, owner)) {
+        return owner == NULL;
+    }
+    for (size_t i = 0; i < members->count; i++) {
+        if (!is_account_lost(checker, &members->items[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void reconcile_conversation(struct checker *checker, struct bytes id, uint64_t life,
                                    struct conversation conversation, struct members *members)
 {
     struct buf people = {0};
+    const bool had_owner = conversation.flags == 0 || conversation.owner.size > 0;
     if (conversation.flags == 0) {
         guess_settings(members, &people, &conversation);
     }
     qsort(members->items, members->count, sizeof(*members->items), compare_member_keys);
     rank_members(members, conversation.oldest);
-    bool needs_owner = (conversation.flags & CONVERSATION_IS_DIRECT) == 0 &&
-                       find_member(members, conversation.owner) == NULL;
+    bool needs_owner = (conversation.flags & CONVERSATION_IS_DIRECT) == 0 && had_owner &&
+                       is_owner_lost(checker, members, conversation.owner);
     qsort(members->items, members->count, sizeof(*members->items), compare_ranks);
     link_members(checker, life, members);
     conversation.member_count = members->count;
     conversation.oldest = key_of(&members->items[0]);
     conversation.newest = key_of(&members->items[members->count - 1]);
-    if (needs_owner) {
+    if (needs_owner && checker_options_of(checker)->gaps != NULL) {
+        conversation.owner = none;
+        checker_report_loss(checker, "private channel \"%.*s\": it has no owner now; set one",
+                            (int)id.size, (const char *)id.data);
+    } else if (needs_owner) {
         const struct bytes owner = members->items[0].record.subject;
         conversation.owner = conversation.oldest;
         checker_report_loss(checker, "private channel \"%.*s\": its owner is now \"%.*s\"",
@@ -181,15 +211,38 @@ static void refuse_unmarked(struct checker *checker, uint64_t life, const struct
     }
 }
 
+/* Without its settings it may have been archived, or had a policy, unless it is direct. */
+static void restrict_after_gap(struct checker *checker, struct bytes id,
+                               const struct members *members, struct conversation *conversation)
+{
+    if (conversation->flags == 0 &&
+        (members->count == 0 || members->items[0].record.is_direct == 0)) {
+        conversation->flags =
+            CONVERSATION_IS_PRIVATE | CONVERSATION_SINCE_JOIN | CONVERSATION_IS_ARCHIVED;
+        checker_report_loss(checker,
+                            "private channel \"%.*s\": now archived, with %zu members; unarchive "
+                            "it, and set its policy and owner again",
+                            (int)id.size, (const char *)id.data, members->count);
+    } else if (members->count < conversation->member_count) {
+        checker_report_loss(checker, "private channel \"%.*s\": %zu of its %zu members are left",
+                            (int)id.size, (const char *)id.data, members->count,
+                            (size_t)conversation->member_count);
+    }
+}
+
 static void reconcile_channel(struct checker *checker, const struct checked_channel *channel)
 {
     const uint64_t life = channel->life;
     struct conversation conversation;
     struct members members = {0};
     (void)CHECKER_FIND(checker, &conversation, conversation_record, life);
+    const bool had_settings = conversation.flags != 0;
     read_members(checker, channel,
                  conversation.flags & CONVERSATION_IS_DIRECT ? conversation.people : none,
                  &members);
+    if (conversation_is_marked(channel->id) && checker_options_of(checker)->gaps != NULL) {
+        restrict_after_gap(checker, conversation_plain_id(channel->id), &members, &conversation);
+    }
     if (!conversation_is_marked(channel->id)) {
         if (members.count > 0 || (conversation.flags & CONVERSATION_IS_PRIVATE) != 0) {
             refuse_unmarked(checker, life, &members);
@@ -197,10 +250,14 @@ static void reconcile_channel(struct checker *checker, const struct checked_chan
     } else if (members.count > 0) {
         reconcile_conversation(checker, conversation_plain_id(channel->id), life, conversation,
                                &members);
-    } else if (conversation.member_count > 0 || conversation.flags == 0) {
+    } else if (conversation.member_count > 0 || !had_settings) {
         const struct conversation empty = {
-            .flags = CONVERSATION_IS_PRIVATE | CONVERSATION_SINCE_JOIN,
+            .flags = CONVERSATION_IS_PRIVATE | CONVERSATION_SINCE_JOIN |
+                     (conversation.flags & CONVERSATION_IS_ARCHIVED),
             .topic = conversation.topic,
+            .rules = conversation.rules,
+            .posters = conversation.posters,
+            .former_id = conversation.former_id,
         };
         CHECKER_REQUIRE(checker, &empty, conversation_record, life);
     }
@@ -250,6 +307,7 @@ const struct record_type member_record = {
     .on_export = EXPORTED,
     .if_lost = "left out; add the member again, unless it is a direct channel",
     .reconcile = reconcile_members,
+    .has_spare = true,
     .on_erasure = POLICY_CHANGED("removed, except in direct channels"),
     .on_channel_deletion = POLICY_REMOVED,
     .on_restore = RESTORE_KEEPS,

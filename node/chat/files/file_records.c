@@ -1,8 +1,8 @@
 /* The records of files, in the store and in S3. */
 #include "base/cluster.h"
-#include "base/hex.h"
-#include "chat/channels/conversation.h"
 #include "chat/files/bucket.h"
+#include "chat/messages/message_checks.h"
+#include "chat/records/checker.h"
 #include "chat/records/checking.h"
 #include "store/store.h"
 
@@ -38,15 +38,13 @@ static bool is_file(const void *value)
            (file->state < FILE_UNATTACHED || file->sha256.size == FILE_HASH_BYTES);
 }
 
-static void drop_file(struct checker *checker, const struct record *record, const struct file *file)
+static void drop_file(struct checker *checker, const struct record *record, const struct file *file,
+                      uint64_t found)
 {
-    char id[FILE_ID_HEX_BYTES + 1];
-    const struct bytes channel = conversation_plain_id(file->channel_id);
-    hex_write(record->parts.id.data, FILE_ID_BYTES, id);
-    checker_report_loss(checker, "file \"%s\" (%.*s) of channel \"%.*s\": left out%s", id,
-                        (int)file->name.size, (const char *)file->name.data, (int)channel.size,
-                        (const char *)channel.data,
-                        file->state == FILE_ATTACHED ? "; its message stays" : "");
+    const struct record_key chunk = RECORD_KEY(file_chunk_record, record->parts.id.data, found);
+    checker_report_file(checker, record->parts.id.data, file,
+                        found < file->chunk_count ? record_key_bytes(&chunk) : (struct bytes){0},
+                        file->state == FILE_ATTACHED ? "left out; its message stays" : "left out");
     checker_require(checker, record->key, (struct bytes){0});
 }
 
@@ -64,10 +62,78 @@ static void reconcile_file(struct checker *checker, const struct record *record,
             ? found == file.chunk_count
             : file.size_bytes == 0 || checker_has(checker, RECORD_KEY(file_sums_record, id));
     if (!is_readable) {
-        drop_file(checker, record, &file);
+        drop_file(checker, record, &file, found);
     } else if (found < file.chunk_count) {
         file.chunk_count = found;
         CHECKER_REQUIRE(checker, &file, file_record, id);
+    }
+}
+
+/* A message has the name, size and hash of each of its files, which a gap may have taken. */
+static void rebuild(struct checker *checker, const struct checked_channel *channel,
+                    const struct message *message, const struct message_file *listed)
+{
+    uint8_t owner[ACCOUNT_KEY_BYTES];
+    account_subject_key(message_author_id(message), owner);
+    const struct file file = {
+        .state = FILE_ATTACHED,
+        .owner = {owner, sizeof(owner)},
+        .uploader = {owner, sizeof(owner)},
+        .channel_id = channel->id,
+        .life = channel->life,
+        .sequence = message->sequence,
+        .size_bytes = listed->size_bytes,
+        .stored_bytes = listed->size_bytes,
+        .chunk_count = ((uint64_t)listed->size_bytes + FILE_CHUNK_BYTES - 1) / FILE_CHUNK_BYTES,
+        .changed_ms = (uint64_t)message->timestamp_ms,
+        .name = listed->name,
+        .content_type = listed->content_type,
+        .sha256 = {listed->sha256, FILE_HASH_BYTES},
+    };
+    /* The index has no such entry if the file was deleted. The next pass checks the chunks. */
+    const struct record_key entry = file_key_in_index(listed->id, &file);
+    if (checker_has(checker, entry) || checker_is_in_gap(checker, entry)) {
+        CHECKER_REQUIRE(checker, &file, file_record, listed->id);
+    }
+}
+
+static void look_at_message(struct checker *checker, const struct checked_channel *channel,
+                            const struct message *message)
+{
+    struct bytes list = message_files(message);
+    for (struct message_file listed; message_files_next(&list, &listed);) {
+        struct file file;
+        if (checker_may_have_lost(checker, RECORD_KEY(file_record, listed.id))) {
+            rebuild(checker, channel, message, &listed);
+        } else if (CHECKER_FIND(checker, &file, file_record, listed.id) &&
+                   file.state == FILE_ATTACHED && checker_channel(checker, file.life) == NULL) {
+            file.life = channel->life; /* the channel was rebuilt under another one */
+            file.channel_id = channel->id;
+            CHECKER_REQUIRE(checker, &file, file_record, listed.id);
+        }
+    }
+}
+
+static void report_if_unlisted(struct checker *checker, const struct record *record)
+{
+    struct file file;
+    CHECKER_DECODE(file_record, record, &file);
+    const struct checked_channel *channel = checker_channel(checker, file.life);
+    struct message *message = channel != NULL && file.state == FILE_ATTACHED
+                                  ? checker_message(checker, channel, file.sequence)
+                                  : NULL;
+    if (message != NULL && message->is_deleted) {
+        checker_report_file(checker, record->parts.id.data, &file, (struct bytes){0},
+                            "its message is lost, so only its id leads to it");
+    }
+    message_unref(message);
+}
+
+static void compare_with_messages(struct checker *checker)
+{
+    messages_check_each(checker, look_at_message);
+    CHECKER_EACH (checker, record, file_record) {
+        report_if_unlisted(checker, record);
     }
 }
 
@@ -76,6 +142,9 @@ static void reconcile_file(struct checker *checker, const struct record *record,
 static void reconcile_files(struct checker *checker)
 {
     if (checker_mode(checker) == CHECKER_REPAIRS) {
+        if (checker_options_of(checker)->gaps != NULL) {
+            compare_with_messages(checker);
+        }
         return;
     }
     CHECKER_EACH (checker, record, file_record) {
@@ -108,6 +177,8 @@ const struct record_type file_record = {
     .on_export = EXPORTED,
     .if_lost = "left out; its message stays, and so does an object in S3",
     .reconcile = reconcile_files,
+    .has_spare = true,
+    .if_gap = "rebuilt from its message; an upload without one is left out",
     .on_erasure = FILE_ON_ERASURE,
     .on_channel_deletion = POLICY_REMOVED,
     .on_restore = RESTORE_KEEPS,
@@ -128,6 +199,7 @@ const struct record_type file_chunk_record = {
     .value = {VALUE_BYTES("data", MEANS_BYTES, FILE_CHUNK_BYTES)},
     .on_export = NOT_EXPORTED,
     .if_lost = "left out with the file, unless that is in S3; its message stays",
+    .if_gap = "",
     .on_erasure = FILE_ON_ERASURE,
     .on_channel_deletion = POLICY_REMOVED,
     .on_restore = RESTORE_KEEPS,
@@ -271,6 +343,7 @@ const struct record_type bucket_record = {
     .on_export = NOT_EXPORTED,
     .if_lost = "its name and owner are left out; run raftogramctl file own",
     .reconcile = reconcile_bucket,
+    .if_gap = "",
     .on_erasure = POLICY_UNRELATED,
     .on_channel_deletion = POLICY_UNRELATED,
     .on_restore = RESTORE_KEEPS,
@@ -289,6 +362,7 @@ const struct record_type file_sums_record = {
                          FILE_BYTES_MAX / FILE_CHUNK_BYTES + 1)},
     .on_export = NOT_EXPORTED,
     .if_lost = "left out with the file; its object stays in S3",
+    .has_spare = true,
     .on_erasure = FILE_ON_ERASURE,
     .on_channel_deletion = POLICY_REMOVED,
     .on_restore = RESTORE_KEEPS,

@@ -7,6 +7,16 @@ static void replace_name(struct checker *checker, const struct record *lost)
     checker_require(checker, lost->key, lost->parts.text);
 }
 
+static void replace_groups(struct checker *checker)
+{
+    CHECKER_EACH (checker, member, group_member_record) {
+        const struct record_key key = RECORD_KEY(group_record, member->parts.text);
+        if (checker_may_have_lost(checker, key)) {
+            checker_require(checker, key, member->parts.text);
+        }
+    }
+}
+
 const struct record_type group_record = {
     .name = "group",
     .format = 11,
@@ -15,6 +25,8 @@ const struct record_type group_record = {
     .on_export = EXPORTED,
     .if_lost = "it keeps its members, and its id becomes its name: set the name again",
     .replace_lost = replace_name,
+    .has_spare = true,
+    .close_gap = replace_groups,
     .on_erasure = POLICY_UNRELATED,
     .on_channel_deletion = POLICY_UNRELATED,
     .on_restore = RESTORE_KEEPS,
@@ -33,6 +45,8 @@ const struct record_type group_member_record = {
     .on_export = EXPORTED,
     .if_lost = RECORD_MARK_REPLACED,
     .replace_lost = record_replace_mark,
+    .has_spare = true,
+    .if_gap = "left out; set the members again",
     .on_erasure = POLICY_REMOVED,
     .on_channel_deletion = POLICY_UNRELATED,
     .on_restore = RESTORE_KEEPS,

@@ -64,6 +64,7 @@ const struct record_type guest_member_record = {
     .on_export = EXPORTED,
     .if_lost = "left out; add the guest again, unless it is a private channel",
     .reconcile = reconcile_members,
+    .has_spare = true,
     .on_erasure = POLICY_CHANGED("removed; in many private channels, a moment later"),
     .on_channel_deletion = POLICY_REMOVED,
     .on_restore = RESTORE_KEEPS,

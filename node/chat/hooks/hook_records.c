@@ -65,6 +65,7 @@ const struct record_type hook_position_record = {
     .on_export = NOT_EXPORTED,
     .if_lost = "set to the channel's end; messages before it may be undelivered",
     .replace_lost = move_to_end,
+    .if_gap = "left out, since a restore may have voided it; create the outgoing hook again",
     .on_erasure = POLICY_REMOVED,
     .on_channel_deletion = POLICY_REMOVED,
     .on_restore = RESTORE_VOIDS,

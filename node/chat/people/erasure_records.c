@@ -17,6 +17,7 @@ const struct record_type erasure_record = {
     .value = {VALUE_STRUCT(erasure, erasure_fields)},
     .on_export = NOT_EXPORTED,
     .if_lost = "left out; erase the account again",
+    .has_spare = true,
     .on_erasure = POLICY_REMOVED,
     .on_channel_deletion = POLICY_UNRELATED,
     .on_restore = RESTORE_KEEPS,

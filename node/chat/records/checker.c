@@ -4,8 +4,10 @@
 #include "chat/attention/attention.h"
 #include "chat/records/checker_internal.h"
 #include "chat/records/record_types.h"
+#include "store/gaps.h"
 
 #include <assert.h>
+#include <stdio.h>
 
 static_assert(sizeof(struct reader_key) >= ACCOUNT_KEY_BYTES, "a known_person has its start");
 
@@ -84,6 +86,49 @@ static void take_damage(struct checker *checker, struct bytes damaged)
         }
         checker_release(checker, mark);
         at += sizeof(uint32_t) + 1 + key.size;
+    }
+}
+
+/* ---- gaps ---- */
+
+static bool has_single_key(const struct record_type *type)
+{
+    return type->key[1].encoding == KEY_IS_END;
+}
+
+static bool has_gap(const struct store_gaps *gaps, const struct record_type *type)
+{
+    const struct record_key prefix = record_key_make(type, NULL, 0);
+    return store_gaps_have_record(gaps, record_key_bytes(&prefix), !has_single_key(type));
+}
+
+static void close_gap(struct checker *checker)
+{
+    const struct record_type *type = checker->type;
+    const struct record lost = {.type = type, .key = record_key_make(type, NULL, 0)};
+    if (!has_gap(checker->options->gaps, type)) {
+        return;
+    }
+    if (type->close_gap != NULL) {
+        type->close_gap(checker);
+    } else if (type->replace_lost != NULL && has_single_key(type)) {
+        type->replace_lost(checker, &lost);
+    }
+}
+
+void checker_report_gaps(const struct checker_options *options)
+{
+    const struct record_type *type;
+    for (size_t i = 0; (type = record_type_at(i)) != NULL; i++) {
+        const char *effect = type->if_gap != NULL ? type->if_gap : type->if_lost;
+        if (effect != NULL && effect[0] != '\0' && has_gap(options->gaps, type)) {
+            char line[CHECKER_LOSS_BYTES];
+            (void)snprintf(line, sizeof(line), "%s, if any was in the damaged part: %s", type->name,
+                           effect);
+            const struct finding finding = {
+                .kind = FINDING_LOSS, .type = type, .text = bytes_of_text(line)};
+            options->report(options->context, &finding);
+        }
     }
 }
 
@@ -186,13 +231,19 @@ static void for_each_type(struct checker *checker, void (*pass)(struct checker *
 static int run(struct store *store, enum checker_mode mode, struct bytes damaged,
                const struct checker_options *options)
 {
-    struct checker checker = {
-        .store = store, .options = options, .mode = mode, .type_of = record_type_of};
+    struct checker checker = {.store = store,
+                              .options = options,
+                              .mode = mode,
+                              .type_of = record_type_of,
+                              .walk_subjects = checker_walk_subjects};
     int rc = store->ops->read_begin(store, &checker.read);
     if (rc != 0) {
         return rc;
     }
     checker_load_channels(&checker);
+    if (options->gaps != NULL && mode == CHECKER_REPAIRS) {
+        for_each_type(&checker, close_gap);
+    }
     load_people(&checker);
     take_damage(&checker, damaged);
     check_each_record(&checker);

@@ -15,6 +15,10 @@
 
 #define CHECKER_DERIVED_BYTES_MAX ((size_t)128 << 20)
 #define CHECKER_REBUILT "rebuilt; nothing is lost" /* in place of a derived type's `if_lost` */
+#define CHECKER_LOSS_BYTES 1024
+
+struct file;
+struct store_gaps;
 
 enum finding_kind {
     FINDING_UNKNOWN,   /* the key has no type */
@@ -33,6 +37,8 @@ struct finding {
     /* One line with the type's name, and the channel and the person where they are known. It can
      * have any bytes that users have chosen, but no secret. */
     struct bytes text;
+    const struct file *file; /* these two: if it is about the loss of one */
+    const uint8_t *file_id;
 };
 
 struct checker_options {
@@ -45,6 +51,11 @@ struct checker_options {
      * An error ends the run, and is returned. A repair keeps what it has committed until then. */
     int (*look)(void *context, const struct record_type *type);
     void *context;
+
+    /* Only for the repair of a damaged backup; see struct backups_skipping. */
+    const struct store_gaps *gaps;
+    const uint8_t *setup_code_hash;
+    bool has_no_accounts;
 };
 
 /* Reads one state of the store, so flush a chat first. Findings are no errors.
@@ -62,5 +73,10 @@ int checker_repair(struct store *store, struct bytes damaged,
                    const struct checker_options *options);
 /* Removes what the log could still have needed, such as a file that lacks a chunk. */
 int checker_repair_after_log(struct store *store, const struct checker_options *options);
+/* Reports each type that can have had records in the gaps, unless it is derived. */
+void checker_report_gaps(const struct checker_options *options);
+/* Writes the line of a finding about a file. */
+void checker_describe_file(const uint8_t *id, const struct file *file, const char *effect,
+                           char out[CHECKER_LOSS_BYTES]);
 
 #endif

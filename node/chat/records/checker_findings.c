@@ -2,15 +2,16 @@
  *
  *     NAME "ID": TEXT (channel "general", user "ann", thread 4, message 7) */
 #include "chat/channels/conversation.h"
+#include "chat/files/file.h"
 #include "chat/records/checker_internal.h"
 
 #include "base/errors.h"
+#include "base/hex.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 
-#define LOSS_BYTES_MAX 1024
 #define SECRET_SHOWN_BYTES                                                \
     4 /* of a hash: tells findings apart, and is too little to search for \
        */
@@ -164,7 +165,8 @@ void checker_report(struct checker *checker, enum finding_kind kind, struct byte
         buf_printf(&line, "\": %s", text);
     }
     if (checker_ok(checker, buf_failed(&line) ? ERR_NOMEM : 0)) {
-        const struct finding finding = {kind, record.type, key, buf_bytes(&line)};
+        const struct finding finding = {
+            .kind = kind, .type = record.type, .key = key, .text = buf_bytes(&line)};
         checker->options->report(checker->options->context, &finding);
     }
     buf_finish(&line);
@@ -172,13 +174,41 @@ void checker_report(struct checker *checker, enum finding_kind kind, struct byte
 
 void checker_report_loss(struct checker *checker, const char *format, ...)
 {
-    char line[LOSS_BYTES_MAX];
+    char line[CHECKER_LOSS_BYTES];
     va_list arguments;
     va_start(arguments, format);
     (void)vsnprintf(line, sizeof(line), format, arguments);
     va_end(arguments);
     if (checker->mode != CHECKER_CHECKS && checker->rc == 0) {
-        const struct finding finding = {FINDING_LOSS, checker->type, {0}, bytes_of_text(line)};
+        const struct finding finding = {
+            .kind = FINDING_LOSS, .type = checker->type, .text = bytes_of_text(line)};
+        checker->options->report(checker->options->context, &finding);
+    }
+}
+
+void checker_describe_file(const uint8_t *id, const struct file *file, const char *effect,
+                           char out[CHECKER_LOSS_BYTES])
+{
+    char digits[FILE_ID_HEX_BYTES + 1];
+    const struct bytes channel = conversation_plain_id(file->channel_id);
+    (void)hex_write(id, FILE_ID_BYTES, digits);
+    (void)snprintf(out, CHECKER_LOSS_BYTES, "file \"%s\" (%.*s) of channel \"%.*s\": %s", digits,
+                   (int)file->name.size, (const char *)file->name.data, (int)channel.size,
+                   (const char *)channel.data, effect);
+}
+
+void checker_report_file(struct checker *checker, const uint8_t *id, const struct file *file,
+                         struct bytes missing_key, const char *effect)
+{
+    char line[CHECKER_LOSS_BYTES];
+    checker_describe_file(id, file, effect, line);
+    if (checker->mode != CHECKER_CHECKS && checker->rc == 0) {
+        const struct finding finding = {.kind = FINDING_LOSS,
+                                        .type = checker->type,
+                                        .text = bytes_of_text(line),
+                                        .key = missing_key,
+                                        .file = file,
+                                        .file_id = id};
         checker->options->report(checker->options->context, &finding);
     }
 }

@@ -36,6 +36,7 @@ struct checker {
     uint64_t steps; /* through records and messages */
     /* record_type_of(). The rows call the checker's lower files, so those cannot name the list. */
     const struct record_type *(*type_of)(struct bytes key, struct key_parts *parts);
+    void (*walk_subjects)(struct checker *checker, checked_subject_fn each); /* likewise */
     struct {
         void **items; /* a stack of the values that callbacks have views of */
         size_t count;
@@ -73,6 +74,10 @@ bool checker_seek(struct checker *checker, struct bytes from, bool is_exclusive,
 /* Returns NULL unless the person has an account. */
 const struct known_person *checker_person(struct checker *checker, enum record_meaning meaning,
                                           struct bytes person);
+
+/* ---- checker_subjects.c ---- */
+
+void checker_walk_subjects(struct checker *checker, checked_subject_fn each);
 
 /* ---- checker_changes.c ---- */
 

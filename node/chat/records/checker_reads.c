@@ -2,6 +2,7 @@
 #include "base/array.h"
 #include "chat/messages/records.h"
 #include "chat/records/checker_internal.h"
+#include "store/gaps.h"
 
 #define LOOK_STEPS 1024
 
@@ -165,6 +166,29 @@ bool checker_has_any(struct checker *checker, const struct record_type *type)
 {
     struct record_walk walk = {.record.type = type, .prefix = record_key_make(type, NULL, 0)};
     return checker_next(checker, &walk);
+}
+
+/* ---- gaps ---- */
+
+const struct checker_options *checker_options_of(const struct checker *checker)
+{
+    return checker->options;
+}
+
+bool checker_is_in_gap(const struct checker *checker, struct record_key key)
+{
+    const struct store_gaps *gaps = checker->options->gaps;
+    return gaps != NULL && store_gaps_have_record(gaps, record_key_bytes(&key), false);
+}
+
+bool checker_may_have_lost(struct checker *checker, struct record_key key)
+{
+    return checker_is_in_gap(checker, key) && !checker_has(checker, key);
+}
+
+void checker_each_subject(struct checker *checker, checked_subject_fn each)
+{
+    checker->walk_subjects(checker, each);
 }
 
 /* ---- channels ---- */

@@ -113,5 +113,25 @@ void record_replace_mark(struct checker *checker, const struct record *lost);
 /* Tells the operator what a repair has cost. A check ignores it. */
 __attribute__((format(printf, 2, 3))) void checker_report_loss(struct checker *checker,
                                                                const char *format, ...);
+struct file;
+/* The same for a file. `missing_key` is that of a chunk which it lacks, or empty. */
+void checker_report_file(struct checker *checker, const uint8_t *id, const struct file *file,
+                         struct bytes missing_key, const char *effect);
+
+/* ---- for `close_gap` ---- */
+
+const struct checker_options *checker_options_of(const struct checker *checker);
+bool checker_is_in_gap(const struct checker *checker, struct record_key key);
+/* True if the key is in a gap, and has no record. */
+bool checker_may_have_lost(struct checker *checker, struct record_key key);
+struct checked_subject {
+    struct bytes id;
+    const uint8_t *key;
+    bool is_erased; /* these two: as far as records other than its account say */
+    bool is_guest;
+};
+typedef void (*checked_subject_fn)(struct checker *checker, const struct checked_subject *subject);
+/* Calls `each` for every subject that a record or a message names, rarely more than once. */
+void checker_each_subject(struct checker *checker, checked_subject_fn each);
 
 #endif

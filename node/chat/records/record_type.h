@@ -138,6 +138,17 @@ struct record_type {
      * these in the order of the types, then removes orphans, then derives. */
     void (*reconcile)(struct checker *checker);
 
+    /* ---- A *gap* is a range of keys that a damaged backup lacks. Which of them existed is
+     * unknown. ---- */
+
+    /* A series of backups stores it twice, because its absence grants something or costs much
+     * else. Its key begins with a tag of two letters. */
+    bool has_spare;
+    /* Optional: requires what keeps a gap among these records from widening anybody's access. It
+     * runs before every `reconcile`. A type with a single key gets `replace_lost` instead. */
+    void (*close_gap)(struct checker *checker);
+    const char *if_gap; /* for the operator; NULL: as `if_lost`; empty: nothing to add */
+
     /* ---- Its end. For POLICY_REMOVED the checker finds the person or the channel in the key, or
      * else in the value's first field with that meaning, and once the jobs are idle it reports a
      * record that is left. ---- */
@@ -156,6 +167,10 @@ const struct key_part *record_find_part(const struct record_type *type,
                                         enum record_meaning meaning);
 /* Returns whether a stored value is one of this type. */
 bool record_value_is_valid(const struct record_type *type, struct bytes data);
+/* Finds the field number `index` among those with this meaning. `out` is a uint64_t for MEANS_LIFE,
+ * else a struct bytes, and is untouched if there is none. */
+bool record_value_find(const struct record_type *type, struct bytes data,
+                       enum record_meaning meaning, size_t index, void *out);
 
 static inline bool key_part_is_number(const struct key_part *part)
 {

@@ -58,3 +58,23 @@ bool record_value_is_valid(const struct record_type *type, struct bytes data)
     CHECK(row->struct_size <= sizeof(memory));
     return data.size > 0 && record_value_decode(type, data, memory) == 0;
 }
+
+bool record_value_find(const struct record_type *type, struct bytes data,
+                       enum record_meaning meaning, size_t index, void *out)
+{
+    const struct record_value *row = &type->value;
+    if (row->fields == NULL && row->meaning == meaning && meaning != MEANS_LIFE && index == 0) {
+        memcpy(out, &data, sizeof(data));
+        return true;
+    }
+    for (size_t i = 0; row->fields != NULL && i < row->field_count; i++) {
+        _Alignas(max_align_t) unsigned char memory[RECORD_STRUCT_BYTES_MAX];
+        if (row->fields[i].meaning == meaning && index-- == 0 &&
+            record_value_decode(type, data, memory) == 0) {
+            memcpy(out, memory + row->fields[i].offset,
+                   meaning == MEANS_LIFE ? sizeof(uint64_t) : sizeof(data));
+            return true;
+        }
+    }
+    return false;
+}

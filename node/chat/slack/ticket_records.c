@@ -32,6 +32,7 @@ const struct record_type ticket_uses_record = {
     .value = {VALUE_STRUCT(ticket_uses, uses_fields), .is_valid = is_uses},
     .on_export = NOT_EXPORTED,
     .if_lost = "left out; a response_url may work five more times",
+    .has_spare = true,
     .on_erasure = POLICY_UNRELATED,
     .on_channel_deletion = POLICY_REMOVED,
     .on_restore = RESTORE_KEEPS,

@@ -50,6 +50,7 @@ const struct record_type trashed_record = {
     .on_export = EXPORTED,
     .if_lost = "the channel stays in the trash until somebody restores or deletes it",
     .reconcile = reconcile_trashed,
+    .has_spare = true,
     .on_erasure = POLICY_KEPT("it names who has trashed the channel, until that leaves the trash"),
     .on_channel_deletion = POLICY_REMOVED,
     .on_restore = RESTORE_KEEPS,

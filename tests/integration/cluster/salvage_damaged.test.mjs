@@ -316,11 +316,13 @@ test('an account whose second factor is damaged stays closed to its password', a
   assert.equal(await logIn(''), 'OK');
 });
 
-test('a damaged account keeps its second factor', async () => {
+test('a damaged account keeps its second factor, and takes a reset invite', async () => {
   damageRows(6, '\0aufay', 2);
   assert.match(await salvage(), /account.*now disabled/);
   await restore();
   assert.equal((await call('root', 'GetUsers', { userIds: ['fay'] })).users[0].hasSecondFactor, true);
+  await call('root', 'SetDisabled', { userId: 'fay', isDisabled: false });
+  await call('root', 'CreateInvite', { userId: 'fay' });
 });
 
 test('a damaged name of the organization is left out, and admin events go on after the restore', async () => {

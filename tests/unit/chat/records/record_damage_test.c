@@ -1,6 +1,7 @@
 /* Salvage of a store in which a record is damaged beyond correction, for every type. */
 #include "lib/store_memory.h"
 #include "record_samples.h"
+#include "store/gaps.h"
 #include "store/rescue.h"
 
 #include <sys/stat.h>
@@ -271,7 +272,7 @@ static void test_a_damaged_record_of_any_type_is_rebuilt_or_named(void **state)
 static void put_all(struct store *store, const struct snapshot *records,
                     const struct record_type *removed)
 {
-    struct store_value *values = calloc(records->count, sizeof(*values));
+    struct store_value *values = calloc(records->count + 1, sizeof(*values));
     struct store_read *read;
     struct store_meta meta;
     CHECK(values != NULL);
@@ -361,10 +362,90 @@ static void test_lost_sources_come_back_from_their_indexes(void **state)
     }
 }
 
+/* ---- gaps, as a damaged backup has them ---- */
+
+/* Removes the records from `first` to before `end`. */
+static void open_gap(struct store *store, struct snapshot *records, size_t first, size_t end,
+                     struct store_gaps *gaps)
+{
+    for (size_t i = 0; i < records->count; i++) {
+        struct store_dump_row row = {.kind = STORE_DUMP_RECORD,
+                                     .key = record_key_bytes(&records->items[i].key)};
+        const bool is_lost = i >= first && i < end;
+        assert_int_equal(is_lost ? store_gaps_skip_chunk(gaps) : store_gaps_take_row(gaps, &row),
+                         0);
+        records->items[i].type = is_lost ? NULL : records->items[i].type;
+    }
+    store_gaps_end(gaps, &(struct store_meta){0});
+    put_all(store, records, NULL);
+}
+
+static void assert_no_wider(const struct sample *before, const struct sample *after)
+{
+    const struct bytes value = after != NULL ? buf_bytes(&after->value) : (struct bytes){0};
+    if (before->type == &account_record) {
+        struct account account;
+        assert_int_equal(RECORD_DECODE(account_record, value, &account), 0);
+        assert_true(after == NULL || sample_equals(before, after) ||
+                    (account.flags & ACCOUNT_IS_DISABLED) != 0);
+    } else if (before->type == &conversation_record) {
+        struct conversation was, is;
+        assert_int_equal(RECORD_DECODE(conversation_record, buf_bytes(&before->value), &was), 0);
+        assert_int_equal(RECORD_DECODE(conversation_record, value, &is), 0);
+        assert_int_equal(
+            was.flags & ~is.flags &
+                (CONVERSATION_IS_PRIVATE | CONVERSATION_SINCE_JOIN | CONVERSATION_IS_ARCHIVED),
+            0);
+        assert_true(is.rules == was.rules || (is.flags & CONVERSATION_IS_ARCHIVED) != 0);
+        assert_true(is.owner.size == 0 || bytes_equal(is.owner, was.owner));
+    }
+}
+
+/* Each gap reaches from the middle of one type with a spare to the middle of the next. */
+static void test_a_gap_leaves_sound_records_that_allow_no_more(void **state)
+{
+    struct store *store = make_idle_store();
+    struct snapshot before = snapshot_take(store);
+    for (size_t first = 0, start = 0, i = 1; i <= before.count; i++) {
+        if (i < before.count && before.items[i].type == before.items[start].type) {
+            continue;
+        }
+        const size_t end = i < before.count ? (start + i + 1) / 2 : i;
+        const bool is_cut = before.items[start].type->has_spare || i == before.count;
+        start = i;
+        if (!is_cut) {
+            continue;
+        }
+        struct buf report = {0};
+        struct store_gaps gaps = {0};
+        struct snapshot records = snapshot_take(store);
+        const struct checker_options options = {
+            .report = samples_note_finding, .context = &report, .gaps = &gaps};
+        open_gap(store, &records, first, end, &gaps);
+        snapshot_finish(&records);
+        assert_int_equal(checker_repair(store, (struct bytes){0}, &options), 0);
+        assert_int_equal(checker_repair_after_log(store, &options), 0);
+        samples_assert_sound(store, false, before.items[first].type->name);
+        records = snapshot_take(store);
+        for (size_t k = 0; k < before.count; k++) {
+            assert_no_wider(&before.items[k], snapshot_find(&records, &before.items[k]));
+        }
+        open_gap(store, &records, 0, records.count, &gaps);
+        put_all(store, &before, NULL);
+        snapshot_finish(&records);
+        store_gaps_finish(&gaps);
+        buf_finish(&report);
+        first = end;
+    }
+    snapshot_finish(&before);
+    store->ops->close(store);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_damaged_record_of_any_type_is_rebuilt_or_named),
+        cmocka_unit_test(test_a_gap_leaves_sound_records_that_allow_no_more),
         cmocka_unit_test(test_a_derived_type_is_rebuilt_as_a_whole),
         cmocka_unit_test(test_lost_sources_come_back_from_their_indexes),
     };

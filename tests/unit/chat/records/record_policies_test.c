@@ -35,6 +35,10 @@ static const char *find_fault(const struct record_type *type)
     if ((type->derive != NULL) == (type->if_lost != NULL)) {
         return "needs either derive or if_lost";
     }
+    if (type->replace_lost != NULL && type->key[1].encoding != KEY_IS_END &&
+        type->close_gap == NULL && type->if_gap == NULL) {
+        return "is replaced by its key, which a gap does not tell: it needs close_gap or if_gap";
+    }
     if (!is_stated(type->on_erasure) || !is_stated(type->on_channel_deletion) ||
         type->on_restore == RESTORE_UNSTATED) {
         return "lacks a policy, or its reason";
