@@ -2,10 +2,12 @@
 #include "backups/series_fetch.h"
 
 #include "backups/fetch.h"
+#include "backups/fetch_losses.h"
 #include "backups/node_user.h"
 #include "backups/series_session.h"
 #include "base/errors.h"
 #include "cli/complain.h"
+#include "cluster/backup_info.h"
 #include "cluster/backup_save.h"
 
 #include <libgen.h>
@@ -20,6 +22,7 @@ struct fetching {
     const char *id; /* the operand, or `latest` */
     char latest[BACKUPS_ID_BYTES];
     char folder[PATH_MAX];
+    struct fetch_losses losses;
 };
 
 /* Returns true, with the new id, if a running cluster has replaced the latest backup. */
@@ -46,7 +49,10 @@ static int write_backup(void *context, int fd)
     for (int attempt = 1;; attempt++) {
         struct backup_info info;
         char error[BACKUPS_ERROR_BYTES];
-        const int rc = backups_fetch(session->backups, fetching->id, fd, folder, &info);
+        const int rc =
+            (session->arguments->options & OPTION(SKIP_DAMAGED)) != 0
+                ? fetch_losses_collect(&fetching->losses, session, fetching->id, fd, folder)
+                : backups_fetch(session->backups, fetching->id, fd, folder, &info);
         progress_end(&session->progress);
         if (rc != ERR_NOT_FOUND && rc != ERR_CORRUPT) {
             return rc == 0 ? 0 : series_refuse(session, rc);
@@ -58,6 +64,23 @@ static int write_backup(void *context, int fd)
             return EXIT_REFUSED;
         }
     }
+}
+
+static int print_result(const char *path, struct fetch_losses *losses, bool is_json)
+{
+    char error[BACKUP_ERROR_BYTES_MAX];
+    struct backup_file backup;
+    const int code = fetch_losses_print(losses);
+    if (code == EXIT_REFUSED) {
+        return code;
+    }
+    if (backup_open(fs_posix(), path, &backup, error, sizeof(error)) != 0) {
+        complain("%s", error);
+        return EXIT_REFUSED;
+    }
+    backup_print_info(&backup, is_json, buf_text(&losses->json));
+    backup_close(&backup);
+    return code;
 }
 
 static int fetch(struct series_session *session)
@@ -79,6 +102,8 @@ static int fetch(struct series_session *session)
         memcpy(fetching.folder, path, strlen(path) + 1);
         code = backup_write_file(path, write_backup, &fetching);
     }
+    code = code == 0 ? print_result(path, &fetching.losses, arguments->is_json) : code;
+    fetch_losses_finish(&fetching.losses);
     return code;
 }
 

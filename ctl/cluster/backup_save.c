@@ -329,7 +329,7 @@ int backup_save(struct cluster *cluster, const struct arguments *arguments, cons
         code = backup_write_file(path, write_stream, &(struct saving){&save, cluster, arguments});
     }
     if (code == 0) {
-        backup_print(save.header, is_stdout(&save) ? NULL : path, arguments->is_json,
+        backup_print(save.header, is_stdout(&save) ? NULL : path, arguments->is_json, "",
                      is_stdout(&save) ? stderr : stdout);
         const Raftogram__V1__BucketFiles *files = save.header->bucket_files;
         if (files != NULL && files->missing_object_count > 0) {
@@ -346,13 +346,14 @@ int backup_save(struct cluster *cluster, const struct arguments *arguments, cons
 
 /* ---- what a backup is ---- */
 
-static void print_json(const Raftogram__V1__BackupHeader *header, const char *path, FILE *file)
+static void print_json(const Raftogram__V1__BackupHeader *header, const char *path,
+                       const char *members, FILE *file)
 {
     struct buf text = {0};
     if (path != NULL) {
         buf_append_text(&text, "{\"file\":");
         json_append_string(&text, bytes_of_text(path));
-        buf_append_text(&text, ",");
+        buf_printf(&text, ",%s%s", members, members[0] != '\0' ? "," : "");
     }
     struct buf fields = {0};
     json_encode(&header->base, JSON_NAMES_CAMEL, &fields);
@@ -363,10 +364,10 @@ static void print_json(const Raftogram__V1__BackupHeader *header, const char *pa
 }
 
 void backup_print(const Raftogram__V1__BackupHeader *header, const char *path, bool is_json,
-                  FILE *file)
+                  const char *members, FILE *file)
 {
     if (is_json) {
-        print_json(header, path, file);
+        print_json(header, path, members, file);
         return;
     }
     char taken[64];

@@ -9,8 +9,9 @@ int backup_save(struct cluster *cluster, const struct arguments *arguments, cons
 /* Has `write` fill a new private file, checks it, and only then gives it the name `path`. `write`
  * and this return an exit code. */
 int backup_write_file(const char *path, int (*write)(void *context, int fd), void *context);
-/* Prints what a backup is: a table, or JSON. `path` may be NULL. */
+/* Prints what a backup is: a table, or JSON. `path` may be NULL. With a path, the JSON object also
+ * gets `members`, unless that is empty. */
 void backup_print(const Raftogram__V1__BackupHeader *header, const char *path, bool is_json,
-                  FILE *file);
+                  const char *members, FILE *file);
 
 #endif

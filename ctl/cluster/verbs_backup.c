@@ -10,63 +10,14 @@
 #include "cli/stop.h"
 #include "cli/text.h"
 #include "cluster/backup_export.h"
-#include "cluster/backup_files.h"
 #include "cluster/backup_findings.h"
+#include "cluster/backup_info.h"
 #include "cluster/backup_save.h"
 #include "raftogram/v1/messaging.pb-c.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-
-/* ---- what a backup is ---- */
-
-/* `backup info` verifies nothing, so a store that cannot be read has no files in S3 for it. */
-static void read_bucket(struct backup_file *backup, struct backup_bucket *out)
-{
-    char error[BACKUP_ERROR_BYTES_MAX];
-    struct store *store;
-    struct store_read *read;
-    if (backup_open_store(backup, &store, error, sizeof(error)) != 0) {
-        return;
-    }
-    if (store->ops->read_begin(store, &read) == 0) {
-        (void)backup_files_read_bucket(store, read, out);
-        store->ops->read_end(read);
-    }
-    store->ops->close(store);
-}
-
-static void print_info(struct backup_file *backup, bool is_json)
-{
-    const struct backup_info *info = &backup->info;
-    char cluster_id[CLUSTER_ID_HEX_BYTES + 1];
-    char hash[17];
-    cluster_id_to_hex(info->cluster_id, cluster_id);
-    snprintf(hash, sizeof(hash), "%016" PRIx64, info->state_hash);
-    Raftogram__V1__BackupHeader header = RAFTOGRAM__V1__BACKUP_HEADER__INIT;
-    header.format = info->format;
-    header.cluster_id = cluster_id;
-    header.index = info->index;
-    header.term = info->term;
-    header.taken_unix_ms = (uint64_t)info->taken_ms;
-    header.channel_count = info->channel_count;
-    header.message_count = info->message_count;
-    header.value_count = info->value_count;
-    header.state_hash = hash;
-    header.size_bytes = backup->bytes;
-    struct backup_bucket bucket = {0};
-    read_bucket(backup, &bucket);
-    const bool shows_objects = backup->object_count > 0 && !is_json;
-    header.bucket_files = bucket.message.file_count > 0 && !shows_objects ? &bucket.message : NULL;
-    backup_print(&header, backup->path, is_json, stdout);
-    if (shows_objects) {
-        printf("files in S3 %" PRIu64 ", of which %" PRIu64 " have their contents in this file\n",
-               bucket.message.file_count, backup->object_count);
-    } else if (header.bucket_files != NULL && !is_json) {
-        puts("            not checked here: after a restore, run raftogramctl file verify");
-    }
-}
 
 /* ---- info, verify ---- */
 
@@ -111,21 +62,10 @@ static int run_file(const char *what, const char *path, const char *files_path,
     if (rc != 0) {
         complain("%s", error);
     } else if (strcmp(what, "export") != 0) {
-        print_info(&backup, arguments->is_json);
+        backup_print_info(&backup, arguments->is_json, "");
     }
     backup_close(&backup);
     return rc == 0 ? EXIT_DONE : EXIT_REFUSED;
-}
-
-static int run_series(const struct action *action, const struct arguments *arguments)
-{
-    char path[PATH_MAX];
-    int code = action_run(action, NULL, arguments);
-    if (code != 0 || strcmp(action->name, "fetch") != 0) {
-        return code;
-    }
-    code = arguments_expand_path(arguments->operands[2], path);
-    return code == 0 ? run_file("info", path, NULL, arguments) : code;
 }
 
 static int run_on_file(struct cluster *cluster, const struct arguments *arguments)
@@ -173,7 +113,7 @@ static int run_backup(struct cluster *cluster, const struct arguments *arguments
     };
     const struct action *action = find_series_action(arguments);
     if (action != NULL) {
-        return run_series(action, arguments);
+        return action_run(action, NULL, arguments);
     }
     action = action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
     if (action != NULL) {

@@ -5,8 +5,35 @@
 #include "backups/backups.h"
 
 /* Writes a backup file (backup/backup.h) into `fd`, an empty regular file that is open for reading
- * and writing. Does not sync it. Errors: ERR_NOT_FOUND, ERR_CORRUPT, ERR_NO_SPACE. */
+ * and writing. Does not sync it. If the backup is damaged, it reads the others, so that the error
+ * can name the newest intact one. Errors: ERR_NOT_FOUND, ERR_CORRUPT, ERR_NO_SPACE. */
 int backups_fetch(struct backups *backups, const char *id, int fd, const char *scratch_dir,
                   struct backup_info *out);
+
+/* Its views last for the call, and may hold any bytes that users have chosen. */
+struct backups_loss {
+    const char *kind;  /* "file", "messages", "channels", "keys" or "records" */
+    struct bytes text; /* one line that says it all */
+    struct bytes channel_id;
+    struct bytes file_id; /* these two: of a file */
+    struct bytes name;
+    uint64_t first_sequence; /* these two: of messages */
+    uint64_t last_sequence;
+};
+
+struct backups_skipping {
+    void (*report)(void *context, const struct backups_loss *loss);
+    void *context;
+    /* The SHA-256 of the configured setup code, which counts as used if that is no longer known.
+     * May be NULL. */
+    const uint8_t *setup_code_hash;
+    /* A subject of which nothing is known is only disabled, and gets no account. */
+    bool has_no_accounts;
+};
+
+/* The same, but leaves out what is damaged (docs/design/damage.md). Without a report nothing is
+ * lost. `scratch_dir` may need room for a second copy of the store. */
+int backups_fetch_readable(struct backups *backups, const char *id, int fd, const char *scratch_dir,
+                           const struct backups_skipping *skipping, struct backup_info *out);
 
 #endif
