@@ -36,8 +36,7 @@ struct drill {
 static bool find_id_among(struct drill *drill, const struct backups_entry *entries, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        if (entries[i].unix_ms == drill->info.taken_ms &&
-            entries[i].state_hash == drill->info.state_hash) {
+        if (entries[i].unix_ms == drill->info.taken_ms && entries[i].index == drill->info.index) {
             memcpy(drill->id, entries[i].id, sizeof(drill->id));
             return true;
         }
