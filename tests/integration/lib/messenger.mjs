@@ -7,18 +7,13 @@ import protobuf from 'protobufjs';
 import { ROOT } from './paths.mjs';
 
 const protoDir = join(ROOT, 'proto');
-const load = (file) => grpc.loadPackageDefinition(loader.loadSync(file, {
+// In one go, because the files import each other and every test file loads them.
+const PROTO_FILES = [...['messaging', 'cluster', 'accounts', 'hooks', 'push', 'import'].map((name) => `raftogram/v1/${name}.proto`),
+  'phalanx/kv.proto', 'grpc/health/v1/health.proto'];
+const packages = grpc.loadPackageDefinition(loader.loadSync(PROTO_FILES, {
   includeDirs: [protoDir, '/usr/include'], keepCase: false, longs: String, enums: String, defaults: true, arrays: true,
 }));
-
-const messaging = load('raftogram/v1/messaging.proto').raftogram.v1;
-const clusterApi = load('raftogram/v1/cluster.proto').raftogram.v1;
-const accountsApi = load('raftogram/v1/accounts.proto').raftogram.v1;
-const hooksApi = load('raftogram/v1/hooks.proto').raftogram.v1;
-const pushApi = load('raftogram/v1/push.proto').raftogram.v1;
-const importApi = load('raftogram/v1/import.proto').raftogram.v1;
-const phalanx = load('phalanx/kv.proto').phalanx;
-const healthApi = load('grpc/health/v1/health.proto').grpc.health.v1;
+const api = packages.raftogram.v1;
 export { grpc };
 
 // The retention of a channel that keeps all.
@@ -43,8 +38,8 @@ export class Client {
   constructor(address, credentials = grpc.credentials.createInsecure(), { metadata = {} } = {}) {
     this.address = address;
     this.metadata = metadata;
-    this.stubs = [messaging.Messenger, clusterApi.Cluster, phalanx.KV, healthApi.Health, accountsApi.Accounts, hooksApi.Hooks,
-      pushApi.Push, importApi.Import].map((Service) => new Service(address, credentials, channelOptions));
+    this.stubs = [api.Messenger, api.Cluster, packages.phalanx.KV, packages.grpc.health.v1.Health, api.Accounts, api.Hooks,
+      api.Push, api.Import].map((Service) => new Service(address, credentials, channelOptions));
     [this.messenger, this.cluster, this.kv, this.health, this.accounts, this.hooks, this.push] = this.stubs;
   }
 
