@@ -111,10 +111,11 @@ stage_integration_asan() {
 # The runner's own tests, then a fixed seed. ./do chaos explores new seeds.
 stage_chaos() {
     # Beside those tests, because it first waits 15 s for SeaweedFS.
-    RAFTOGRAM_BUILD=$BUILD node tests/chaos/s3.mjs --minutes 0.2 --seed 1 &
+    RAFTOGRAM_BUILD=$BUILD node tests/chaos/s3.mjs --key --minutes 0.2 --seed 1 &
     local s3=$!
     RAFTOGRAM_BUILD=$BUILD node --test tests/chaos/checker/ tests/chaos/disk/
     wait "$s3"
+    RAFTOGRAM_BUILD=$BUILD node tests/chaos/s3.mjs --minutes 0.2 --seed 1
     RAFTOGRAM_BUILD=$BUILD node tests/chaos/run.mjs --minutes 0.6 --seed 1
 }
 

@@ -6,10 +6,10 @@ import { ctl } from '../integration/lib/ctl.mjs';
 
 /** @typedef {{endpoint: string, bucket: string, credentialsFile: string, section: (s3: object) => string}} Store */
 
-/** The section `backups`: the nodes take and prune backups all the time. @param {Store} store */
-export function backupsSection({ endpoint, bucket, credentialsFile }) {
+/** The section `backups`: the nodes take, verify and prune backups all the time. @param {Store} store @param {string} keyFile */
+export function backupsSection({ endpoint, bucket, credentialsFile }, keyFile) {
   const s3 = { endpoint, bucket, prefix: 'backups/', credentials_file: credentialsFile };
-  return `backups: ${JSON.stringify({ s3, every: '1s', keep: { last: 2, daily: 0, weekly: 0 } })}`;
+  return `backups: ${JSON.stringify({ s3, key_file: keyFile, every: '1s', verify_every: '1s', keep: { last: 2, daily: 0, weekly: 0 } })}`;
 }
 
 /** Resolves to the next node that lists a backup, which then begins to prune. @param {Cluster} cluster @param {number} timeout */
@@ -22,15 +22,16 @@ export function awaitPruning(cluster, timeout) {
 /** @param {string[]} args */
 const json = async (...args) => JSON.parse((await ctl([...args, '-o', 'json'])).stdout);
 
-/** The listed backups, oldest first, each with the hash of the state that its node had. @param {string} config */
+/** The listed backups, oldest first, each with the hash of the state that its node had, unless it is encrypted. @param {string} config */
 export async function listBackups(config) {
   const { stdout } = await ctl(['backup', 'list', '-config', config]);
-  return [...stdout.matchAll(/^(\d+-[0-9a-f]+) .* ([0-9a-f]{16})\b/gm)].map(([, id, hash]) => ({ id, hash }));
+  return [...stdout.matchAll(/^(\w{8}-\w{8}) .*? (?:([0-9a-f]{16})|encrypted) (.*)/gm)]
+    .map(([, id, hash, rest]) => ({ id, hash, isDamaged: /\bdamaged$/.test(rest) }));
 }
 
 /**
- * Restores a backup on a new node, with a prefix of its own for files.s3. Resolves to the hash of the state that this
- * node has before its start, after `inspect` has seen it run.
+ * Restores a backup on a new node, with a prefix of its own for files.s3. Resolves to the state hashes of the fetched
+ * file and of this node before its start, after `inspect` has seen it run.
  * @param {Store} store @param {Cluster} original @param {string} id @param {(node: object) => Promise<void>} inspect
  */
 export async function restoreBackup(store, original, id, inspect) {
@@ -39,14 +40,14 @@ export async function restoreBackup(store, original, id, inspect) {
   const restored = await Cluster.create({ size: 1, dir, extra: store.section({ prefix: `restored/${id}/` }) });
   const [node] = restored.nodes;
   try {
-    await ctl(['backup', 'fetch', id, fetched, '-config', original.nodes[0].configPath]);
+    const { stateHash } = await json('backup', 'fetch', id, fetched, '-config', original.nodes[0].configPath);
     for (const flags of [['-restore', fetched], ['-salvage', salvaged]]) {
       const { code, stderr } = await runDaemon(['-config', node.configPath, ...flags]);
       if (code !== 0) throw new Error(`${flags[0]} of ${id}: ${stderr}`);
     }
     await restored.ready(restored.startNode(0));
     await inspect(node);
-    return (await json('backup', 'verify', salvaged)).stateHash;
+    return { fetched: stateHash, found: (await json('backup', 'verify', salvaged)).stateHash };
   } finally {
     await restored.destroy({ keep: true });
   }

@@ -1,4 +1,5 @@
 // Files and backups in S3 while nodes and the store are killed: `./do chaos --s3`; --help tells the rest.
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,14 +10,16 @@ import { ctl } from '../integration/lib/ctl.mjs';
 import { beginUpload, download, sha256, upload } from '../integration/lib/files.mjs';
 import { call } from '../integration/lib/http.mjs';
 import { S3Server, isMarker } from '../integration/lib/s3.mjs';
+import { OBJECT_KINDS, checkReports, damageObject } from './backup_damage.mjs';
 import { awaitEqualBackup, awaitPruning, backupsSection, listBackups, restoreBackup } from './backups.mjs';
 import { judgeDownload } from './checker/files.mjs';
 import { Random } from './random.mjs';
 
-const USAGE = `usage: ./do chaos --s3 [--minutes M] [--seed N]
+const USAGE = `usage: ./do chaos --s3 [--key] [--minutes M] [--seed N]
 
-Kills and freezes three nodes and SeaweedFS while files are uploaded, moved and deleted, and backups are taken and
-pruned. Exit code 1 reports a violation.
+Kills and freezes three nodes and SeaweedFS while files are uploaded, moved and deleted, and backups are taken,
+damaged, repaired and pruned. Exit code 1 reports a violation.
+  --key         encrypt the backups
   --minutes M   how long (default 5), and at least until every fault and every operation has occurred
   --seed N      what happens when (default: a new one, printed)`;
 
@@ -28,7 +31,7 @@ const PRUNING_MS = 60; // about as long as one takes
 const DAMAGE = /CORRUPT|DATA_LOSS|INTERNAL/;
 
 const { values: options } = parseArgs({
-  options: { s3: { type: 'boolean' }, minutes: { type: 'string', default: '5' }, seed: { type: 'string' }, help: { type: 'boolean' } },
+  options: { s3: { type: 'boolean' }, key: { type: 'boolean' }, minutes: { type: 'string', default: '5' }, seed: { type: 'string' }, help: { type: 'boolean' } },
 });
 if (options.help || !(Number(options.minutes) > 0)) {
   console.log(USAGE);
@@ -58,11 +61,13 @@ function report(kind, text) {
   note('VIOLATION', violations.at(-1));
 }
 
-console.log(`chaos in S3: seed ${seed}, ${options.minutes} minutes`);
+console.log(`chaos in S3: seed ${seed}, ${options.minutes} minutes${options.key ? ', with a key' : ''}`);
 const store = await S3Server.start();
+const keyFile = options.key ? join(store.dir, 'backup.key') : '';
+if (keyFile) execFileSync('age-keygen', ['-o', keyFile], { stdio: 'pipe' });
 const cluster = await Cluster.start({
   extra: `${store.section({ prefix: 'chat/', keep_deleted: '0s' }, { quota: '64GiB' })}
-${backupsSection(store)}`,
+${backupsSection(store, keyFile)}`,
 });
 
 // ---- clients ----
@@ -192,6 +197,14 @@ const STORE_FAULTS = {
   },
 };
 
+// The kinds that have had least come first.
+async function damage(random) {
+  const countOf = (kind) => counts[`damaged ${kind}`] ?? 0;
+  const [kind] = random.shuffle(Object.keys(OBJECT_KINDS)).sort((a, b) => countOf(a) - countOf(b));
+  const harm = await damageObject(store, kind, random);
+  if (harm) note(`damaged ${kind}`, harm);
+}
+
 // Faults of nodes take turns.
 let turn = Promise.resolve();
 const exclusively = (fault) => (turn = turn.then(fault));
@@ -212,7 +225,8 @@ async function strike(name, faults, pauseMs, run) {
 }
 
 async function awaitEnd(deadline) {
-  const wanted = [...Object.keys({ ...NODE_FAULTS, ...STORE_FAULTS }), 'upload', 'download', 'deletion', 'move to s3', 'move to store', 'backup'];
+  const wanted = [...Object.keys({ ...NODE_FAULTS, ...STORE_FAULTS }), 'upload', 'download', 'deletion', 'move to s3', 'move to store', 'backup',
+    ...Object.keys(OBJECT_KINDS).map((kind) => `damaged ${kind}`)];
   await until('every fault and operation to occur', () => violations.length > 0 || (Date.now() > deadline && wanted.every((what) => counts[what])),
     { timeout: deadline - Date.now() + PATIENCE_MS, every: 100 }).finally(() => { isOver = true; });
 }
@@ -236,7 +250,10 @@ async function killInPruning(random) {
     for (; !isKilled; await delay(100)) await succeed(random.pick(cluster.nodes), 'Messenger/SendMessage', { channelId: CHANNEL, payload: 'AA==' }).catch(() => {});
   };
   const kill = async () => {
-    await until('two backups', async () => (await listBackups(cluster.nodes[0].configPath)).length >= 2, { timeout: PATIENCE_MS, every: 200 });
+    await until('two backups, and no damaged one', async () => {
+      const listed = await listBackups(cluster.nodes[0].configPath);
+      return listed.length >= 2 && !listed.some(({ isDamaged }) => isDamaged);
+    }, { timeout: PATIENCE_MS, every: 200 });
     await awaitPruning(cluster, PATIENCE_MS);
     await delay(random.below(PRUNING_MS));
     await Promise.all(cluster.nodes.map(({ index }) => cluster.kill(index)));
@@ -247,13 +264,16 @@ async function killInPruning(random) {
 // After that, the destination alone must do.
 async function verifyBackups(random) {
   const { configPath } = cluster.nodes[0];
+  // Most of the round's damage was pruned with its backups. This hits what the resting cluster keeps.
+  for (const kind of Object.keys(OBJECT_KINDS)) note('damage at rest', await damageObject(store, kind, random).catch(String));
+  for (const text of await checkReports(cluster, PATIENCE_MS)) report('backup', text);
   await killInPruning(random);
   const listed = await listBackups(configPath);
   note(`kill in a pruning, with ${listed.length} backups listed`);
   if (listed.length < 2) report('backup', 'the pruning has not kept two backups');
   await Promise.all([ctl(['backup', 'verify', '-config', configPath]), ...[listed[0], listed.at(-1)].map(async ({ id, hash }) => {
-    const found = await restoreBackup(store, cluster, id, inspectRestored);
-    if (found !== hash) report('backup', `${id} was taken at the state hash ${hash}, and restores ${found}`);
+    const { fetched, found } = await restoreBackup(store, cluster, id, inspectRestored);
+    if (found !== (hash ?? fetched)) report('backup', `${id} was taken at the state hash ${hash ?? fetched}, and restores ${found}`);
     note('restored backup', id);
   })]);
   cluster.startAll();
@@ -284,7 +304,7 @@ async function runRound(deadline) {
     awaitEnd(deadline),
     work('upload 1', uploadAndAttach, 60), work('upload 2', uploadAndAttach, 60), work('upload 3', uploadAndAttach, 60),
     work('abandon', abandon, 700), work('delete', deleteSome, 200), work('move', move, 200), work('download', downloadOne, 50),
-    work('backups', watchBackups, 1000),
+    work('backups', watchBackups, 1000), work('damage', damage, 1000),
     strike('nodes', NODE_FAULTS, 2000, exclusively), strike('store', STORE_FAULTS, 2500, (fault) => fault()),
   ]);
   if (violations.length === 0) await verify(round.stream('check'));
@@ -304,5 +324,5 @@ await store.destroy({ keep: violations.length > 0 });
 console.log(`seed ${seed}: ${((Date.now() - begin) / 60000).toFixed(1)} minutes`);
 for (const [what, count] of Object.entries(counts).sort()) console.log(`    ${what.padEnd(64)} ${count}`);
 console.log([`violations: ${violations.length}`, ...violations].join('\n    '));
-if (violations.length > 0) console.log(`evidence: ${cluster.dir} and ${store.dir}; again: ./do chaos --s3 --seed ${seed}`);
+if (violations.length > 0) console.log(`evidence: ${cluster.dir} and ${store.dir}; again: ./do chaos --s3${options.key ? ' --key' : ''} --seed ${seed}`);
 process.exit(violations.length > 0 ? 1 : 0);
