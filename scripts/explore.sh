@@ -78,7 +78,7 @@ do_chaos() {
 }
 
 do_bench() {
-    ensure_packages nghttp2-client
+    ensure_packages nghttp2-client age
     if [[ " $* " != *" --only"* || " $* " == *[\ =]"browser "* ]]; then
         # In a subshell, because the other sections use the machine's own tools.
         (

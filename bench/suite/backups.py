@@ -34,6 +34,7 @@ MORE_MESSAGES = 1000
 BATCH = 1000
 FILES_PER_MESSAGE = 10
 QUIET_SLICES = 3
+VERIFY_SECONDS = 120  # a 32nd of the series in about each slice of sends
 SAMPLE_SECONDS = 0.02
 BACKUP_MS_MAX = 600_000
 CLUSTER = "/raftogram.v1.Cluster/"
@@ -113,16 +114,16 @@ class Section(goals.Section):
             os.sync()
             return statistics.median(p99() for _ in range(1 if self.arguments.quick else QUIET_SLICES))
 
-        before = quiet()
+        before = quiet()  # the series is still all but empty
         with concurrent.futures.ThreadPoolExecutor(2) as pool:
             taken = pool.submit(self.take, service, node, bucket)
             memory = pool.submit(watch_memory)
             slices = [p99()]
             while not taken.done():
                 slices.append(p99())
-        # The disk may still be busy with the filling before, or with the copy after. The last slice has outlasted the
-        # backup.
-        return {**taken.result(), "memory": memory.result(), "quiet": min(before, quiet()),
+        verifying = quiet()
+        # The disk may still have been busy with the filling before. The last slice has outlasted the backup.
+        return {**taken.result(), "memory": memory.result(), "quiet": min(before, verifying), "verifying": verifying,
                 "slices": slices[:-1] or slices}
 
     def restore_seconds(self, cluster: clusters.Raftogram, messages: int) -> float:
@@ -141,7 +142,10 @@ class Section(goals.Section):
 
     def measure(self, store: seaweedfs.Store, name: str, text: ZipfText, size: tuple[int, int]) -> Result:
         with store.bucket(name) as s3:
-            settings = f"files: {{quota: 64GiB}}\nbackups: {{every: 365d, s3: {s3}}}\n"
+            key_file = self.bucket_folder.with_name(f"{name}.key")
+            execute("age-keygen", "-o", key_file)
+            settings = (f"files: {{quota: 64GiB}}\nbackups: {{every: 365d, verify_every: {VERIFY_SECONDS}s, "
+                        f"key_file: {key_file}, s3: {s3}}}\n")
             cluster = clusters.Raftogram(self.folder, self.daemon, name, settings=settings)
             cluster.has_own_sessions = False
             with running(cluster, self.arguments.keep) as service:
@@ -203,6 +207,8 @@ REPORT = goals.Report("backups", title, [
       for key, who in (("same", "the same node"), ("other", "another node")) for what in ("stored", "sent")),
     Comparison("backups", "sends without and during the first backup, p99 ms",
                lambda run: (run["first"]["quiet"] / 1000, run["p99"] / 1000), 2),
+    Comparison("backups", "sends without and during its verification, p99 ms",
+               lambda run: (run["first"]["quiet"] / 1000, run["first"]["verifying"] / 1000), 2),
     Amount("backups", "elections", "elections", 0, 0, is_once=True, relation="at most"),
     Comparison("backups", "memory during the first backup, MiB",
                lambda run: (run["tenth"]["first"]["memory"] / 2**20, run["first"]["memory"] / 2**20), 1.5, 1),
