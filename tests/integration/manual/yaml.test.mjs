@@ -74,7 +74,7 @@ function writeFiles(dir, s3) {
     'tls/acme-account.key': privateKey.export({ type: 'pkcs8', format: 'pem' }),
     'jwks.json': JSON.stringify({ keys: [{ ...publicKey.export({ format: 'jwk' }), kid: 'a' }] }),
     'setup-code': SETUP_CODE, 'mail-credentials': 'chat:password', 'oidc.secret': 'secret',
-    's3-credentials': credentials, 'backup-credentials': credentials,
+    's3-credentials': credentials, 'backup-credentials': credentials, 'backup.key': read('tests/fuzz/corpus/age/key'),
   })) saveSecret(etc, name, text);
 }
 
