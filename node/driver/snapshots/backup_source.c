@@ -20,7 +20,8 @@
  * and if leaving out unused pages takes too long, it begins again and takes all of them. */
 #define COPY_RESTS_NS (30 * NS_PER_S)
 #define COPY_COMPACT_NS (300 * NS_PER_S)
-#define SYNC_BYTES (1u << 20)        /* one sync of the whole file would delay the log */
+#define SYNC_BYTES (1u << 20) /* one sync of the whole file would delay the log */
+#define SHRINK_BYTES (2u << 20)
 #define ROOM_KEPT_BYTES (256u << 20) /* on the disk, for the log and the store, */
 #define ROOM_KEPT_SHARE 32           /* or this fraction of a small one */
 
@@ -220,21 +221,23 @@ int backup_source_open(struct backup_source *source, const struct backup_place *
     return rc;
 }
 
-int backup_source_open_store(const struct backup_place *place, uint64_t index,
-                             const struct backup_watch *watch, struct store **out)
+int backup_source_open_store(struct backup_source *source, const struct backup_place *place,
+                             uint64_t index, const struct backup_watch *watch, struct store **out)
 {
-    struct backup_source source = {.place = place, .watch = watch};
+    *source = (struct backup_source){.place = place, .watch = watch};
     char path[PATH_MAX + 16];
     (void)snprintf(path, sizeof(path), "%s/scheduled.mdb", place->dir->backup_path);
-    int rc = flush(&source, index);
+    int rc = flush(source, index);
     if (rc == 0) {
-        rc = copy(&source, path);
+        rc = copy(source, path);
     }
-    backup_source_close(&source);
     if (rc == 0) {
         rc = open_copy(path, out);
     }
     (void)place->dir->fs->ops->remove(place->dir->fs, path);
+    if (rc != 0) {
+        backup_source_close(source);
+    }
     return rc;
 }
 
@@ -253,6 +256,21 @@ int backup_source_read(struct backup_source *source, struct buf *out)
     buf_append(out, source->end.data + source->end_done, size);
     source->end_done += size;
     return buf_failed(out) ? ERR_NOMEM : 0;
+}
+
+void backup_source_shrink(struct backup_source *source, const struct backup_watch *watch)
+{
+    struct fs *fs = source->place->dir->fs;
+    source->looked_ns = now_ns();
+    for (uint64_t size = source->manifest.size; size > SHRINK_BYTES;) {
+        size -= SHRINK_BYTES;
+        /* A file system with a journal would gather the discards until its next commit. */
+        if (watch->look(watch->context) != 0 || fs->ops->truncate(fs, source->file, size) != 0 ||
+            fs->ops->sync(fs, source->file) != 0) {
+            return;
+        }
+        pace(source);
+    }
 }
 
 void backup_source_close(struct backup_source *source)

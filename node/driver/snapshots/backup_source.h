@@ -50,11 +50,16 @@ int backup_source_open(struct backup_source *source, const struct backup_place *
 /* Appends the next piece, at most SNAPSHOT_CHUNK_BYTES; nothing after the last. Errors:
  * ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
 int backup_source_read(struct backup_source *source, struct buf *out);
+/* Frees the copy's blocks a few at a time, until `watch` fails. Only closing may follow, which
+ * frees the rest at once: with the mount option `discard`, that holds up the log for about 1 s per
+ * GiB. */
+void backup_source_shrink(struct backup_source *source, const struct backup_watch *watch);
 void backup_source_close(struct backup_source *source);
 
-/* Makes only the copy, and opens it (store/copy.h). Its file has no name any more, and goes when
- * the caller closes it. One at a time, beside a source. Errors: as backup_source_open(). */
-int backup_source_open_store(const struct backup_place *place, uint64_t index,
-                             const struct backup_watch *watch, struct store **out);
+/* Makes only the copy, and opens it (store/copy.h). Its file has no name any more. The caller
+ * closes the store before it shrinks or closes the source. One at a time, beside a source that is
+ * read. Errors: as backup_source_open(). */
+int backup_source_open_store(struct backup_source *source, const struct backup_place *place,
+                             uint64_t index, const struct backup_watch *watch, struct store **out);
 
 #endif

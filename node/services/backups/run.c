@@ -189,7 +189,8 @@ static bool is_unchanged(const struct keeper *keeper, const struct backups_entry
            (keeper->ownership.state == OWNERSHIP_DENIED || !own->is_foreign);
 }
 
-static int copy_store(struct run *run, uint64_t index, struct store **out)
+static int copy_store(struct run *run, uint64_t index, struct backup_source *copy,
+                      struct store **out)
 {
     struct keeper *keeper = run->keeper;
     struct board *board = keeper->board;
@@ -197,7 +198,8 @@ static int copy_store(struct run *run, uint64_t index, struct store **out)
     keeper_set_waiting(keeper, false);
     atomic_store(&board->is_copy_obsolete, false);
     atomic_store(&board->copy_stage, COPY_NAMED);
-    const int rc = backup_source_open_store(board->dispatch->options.backups, index, &watch, out);
+    const int rc =
+        backup_source_open_store(copy, board->dispatch->options.backups, index, &watch, out);
     atomic_store(&board->copy_stage, COPY_UNLINKED);
     if (rc != 0 && !run->is_interrupted) {
         char cause[128];
@@ -208,6 +210,22 @@ static int copy_store(struct run *run, uint64_t index, struct store **out)
         run->has_failed = true;
     }
     return rc;
+}
+
+static int look_while_shrinking(void *context)
+{
+    struct run *run = context;
+    const int rc = poll_if_due(run);
+    keeper_set_waiting(run->keeper, false);
+    return rc != 0 ? rc : check(run);
+}
+
+/* The backup is stored, so whatever ends this early is no failure of it. */
+static void shrink_copy(struct run *run, struct backup_source *copy)
+{
+    const struct backup_watch watch = {.look = look_while_shrinking, .context = run};
+    backup_source_shrink(copy, &watch);
+    run->keeper->is_short_of_space = false;
 }
 
 static uint64_t copy_ms_of(const struct dispatch_options *options)
@@ -233,13 +251,18 @@ static int store_backup(struct run *run, const struct backups_author *author, ui
     if (run->has_failed) {
         return ERR_CLOSED;
     }
-    int rc = copy_store(run, index, &source.store);
+    struct backup_source copy;
+    int rc = copy_store(run, index, &copy, &source.store);
     if (rc == 0) {
         run->rested_ns = board_now_ns();
         rc = look(run, 0, 0);
         source.is_foreign = keeper->ownership.state == OWNERSHIP_DENIED;
         rc = rc == 0 ? backups_take(run->backups, &source, out) : rc;
         source.store->ops->close(source.store);
+        if (rc == 0) {
+            shrink_copy(run, &copy);
+        }
+        backup_source_close(&copy);
     }
     atomic_store(&keeper->board->copy_stage, COPY_NONE);
     return rc;

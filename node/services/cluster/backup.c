@@ -161,6 +161,7 @@ static void run(struct dispatch_stream *stream, const ProtobufCMessage *request,
             LOG_U64("bytes", source.bytes),
             LOG_U64("copied_in_ms", (clock_monotonic_ns(clock_system()) - begun_ns) / NS_PER_MS));
         rc = send_header(stream, &source) ? send_data(stream, &source) : ERR_CLOSED;
+        backup_source_shrink(&source, &watch);
         backup_source_close(&source);
     }
     if (rc != 0) {

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-enum { BATCHES = 40, MESSAGES = 500 };
+enum { BATCHES = 40, MESSAGES = 500, STEP_BYTES_MAX = 2 << 20 };
 
 struct bench {
     char path[64];
@@ -181,6 +181,52 @@ static void test_a_client_that_goes_ends_it_at_any_point_and_nothing_is_left(voi
     backup_source_close(&source);
 }
 
+struct shrinking {
+    struct backup_source source;
+    uint64_t bytes;
+    int steps_left;
+};
+
+static uint64_t size_of_copy(const struct backup_source *source)
+{
+    uint64_t bytes;
+    assert_int_equal(fs_posix()->ops->size(fs_posix(), source->file, &bytes), 0);
+    return bytes;
+}
+
+static int expect_small_step(void *context)
+{
+    struct shrinking *shrinking = context;
+    const uint64_t bytes = size_of_copy(&shrinking->source);
+    assert_in_range(shrinking->bytes - bytes, 0, STEP_BYTES_MAX);
+    shrinking->bytes = bytes;
+    return shrinking->steps_left-- == 0 ? ERR_CLOSED : 0;
+}
+
+/* Returns the bytes that are left for the close. */
+static uint64_t shrink(int steps)
+{
+    struct shrinking shrinking = {.steps_left = steps};
+    const struct backup_watch small_steps = {.look = expect_small_step, .context = &shrinking};
+    struct store *store;
+    assert_int_equal(backup_source_open_store(&shrinking.source, &bench->place,
+                                              chat_applied(bench->chat), &watch, &store),
+                     0);
+    store->ops->close(store);
+    shrinking.bytes = size_of_copy(&shrinking.source);
+    backup_source_shrink(&shrinking.source, &small_steps);
+    const uint64_t left = size_of_copy(&shrinking.source);
+    backup_source_close(&shrinking.source);
+    return left;
+}
+
+static void test_a_copy_is_freed_in_small_steps_until_the_watch_fails(void **state)
+{
+    (void)state;
+    assert_true(shrink(1) > STEP_BYTES_MAX);
+    assert_true(shrink(-1) <= STEP_BYTES_MAX);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -189,6 +235,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(
             test_a_client_that_goes_ends_it_at_any_point_and_nothing_is_left, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_copy_is_freed_in_small_steps_until_the_watch_fails,
+                                        set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
