@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "chat/accounts/account_email.h"
+#include "chat/accounts/newcomers.h"
 #include "chat/chat_internal.h"
 #include "chat/records/record_queries.h"
 
@@ -45,6 +46,26 @@ int chat_find_external(struct chat *chat, const uint8_t hash[ACCOUNT_HASH_BYTES]
     }
     buf_finish(&id);
     return rc == 0 && !account_has_identity(out, hash) ? ERR_NOT_FOUND : rc;
+}
+
+bool chat_refuses_newcomer(struct chat *chat, const struct account_change *change)
+{
+    uint8_t key[ACCOUNT_KEY_BYTES];
+    struct account_standing standing;
+    account_subject_key(bytes_of_text(NEWCOMERS_SUBJECT), key);
+    if (change->operation != ACCOUNT_ENROL ||
+        (chat_find_standing(chat, key, &standing) == 0 && standing.is_disabled == 0)) {
+        return false;
+    }
+    struct buf memory = {0};
+    struct account account;
+    int rc = chat_find_external(chat, change->proof.data, &memory, &account);
+    for (size_t at = 0; rc != 0 && at < change->previous.size; at += ACCOUNT_HASH_BYTES) {
+        const uint8_t *earlier = (const uint8_t *)change->previous.data + at;
+        rc = chat_find_external(chat, earlier, &memory, &account);
+    }
+    buf_finish(&memory);
+    return rc != 0;
 }
 
 int chat_find_avatar(struct chat *chat, struct bytes id, struct buf *out)

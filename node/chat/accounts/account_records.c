@@ -70,7 +70,7 @@ static void disable_subjects(struct checker *checker)
 
 static void refuse_newcomers(struct checker *checker)
 {
-    const struct account_standing standing = {.is_disabled = NEWCOMERS_ARE_REFUSED};
+    const struct account_standing standing = {.is_disabled = 1};
     uint8_t key[ACCOUNT_KEY_BYTES];
     account_subject_key(bytes_of_text(NEWCOMERS_SUBJECT), key);
     CHECKER_REQUIRE(checker, &standing, standing_record, key);

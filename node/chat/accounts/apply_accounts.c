@@ -4,7 +4,6 @@
 #include "base/errors.h"
 #include "chat/accounts/account_email.h"
 #include "chat/accounts/apply_identities.h"
-#include "chat/accounts/newcomers.h"
 #include "chat/admin_events/admin_event.h"
 #include "chat/apply_record_access.h"
 #include "chat/attention/apply_attention.h"
@@ -415,10 +414,6 @@ static void take_profile(struct step *step)
 static enum command_outcome admit_newcomer(struct step *step)
 {
     const struct account_change *change = step->change;
-    if (records_get_standing(&step->records, bytes_of_text(NEWCOMERS_SUBJECT)).is_disabled ==
-        NEWCOMERS_ARE_REFUSED) {
-        return COMMAND_USER_DISABLED;
-    }
     if (change->is_extended && (change->options & ACCOUNT_WITH_CLAIM) != 0 &&
         records_find_claimable(&step->records, change->email, &step->account)) {
         if (change->token.size == 0) {

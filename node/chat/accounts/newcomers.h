@@ -2,13 +2,20 @@
 #ifndef RAFTOGRAM_CHAT_NEWCOMERS_H
 #define RAFTOGRAM_CHAT_NEWCOMERS_H
 
-/* While this subject has this `is_disabled`, single sign-on creates and claims no account. No
- * command writes the value, and enabling the subject ends it. */
+#include <stdbool.h>
+
+struct account_change;
+struct chat;
+
+/* While this subject is disabled, single sign-on creates and claims no account. */
 #define NEWCOMERS_SUBJECT "sso:newcomers"
-#define NEWCOMERS_ARE_REFUSED 2
 #define NEWCOMERS_IF_GAP                                                                     \
     "single sign-on now admits no unknown identity; once the provider refuses all who were " \
     "disabled or erased, and the others are linked, run raftogramctl user "                  \
     "enable " NEWCOMERS_SUBJECT
+
+/* True for an ACCOUNT_ENROL of an unknown identity during the block. Apply does not ask, because
+ * nodes of 0.2.0 must get the same result from the command. Any thread. */
+bool chat_refuses_newcomer(struct chat *chat, const struct account_change *change);
 
 #endif

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "base/text_file.h"
 #include "chat/accounts/account_command.h"
+#include "chat/accounts/newcomers.h"
 #include "dispatch/access/account_fields.h"
 #include "dispatch/access/readable_id.h"
 #include "dispatch/access/standing.h"
@@ -72,7 +73,8 @@ static bool needs_extension(struct dispatch *dispatch, const struct account_chan
     return is_needed;
 }
 
-static void encode(struct dispatch *dispatch, const struct auth_rules *rules,
+/* Returns false if the person is a newcomer who is refused. */
+static bool encode(struct dispatch *dispatch, const struct auth_rules *rules,
                    const struct enrolment *enrolment, struct buf *out)
 {
     enum { ID, NAME, FOLDED, ROLES, ADMIN_ROLES, RESERVED, PREVIOUS, TEXTS };
@@ -115,10 +117,12 @@ static void encode(struct dispatch *dispatch, const struct auth_rules *rules,
     change.is_extended = enrolment->ticket.size > 0 || needs_extension(dispatch, &change);
     change.options = change.is_extended ? change.options : 0;
     account_change_append_command(&change, out);
+    const bool is_admitted = !chat_refuses_newcomer(dispatch->chat, &change);
     for (size_t i = 0; i < TEXTS; i++) {
         out->failed |= buf_failed(&texts[i]);
         buf_finish(&texts[i]);
     }
+    return is_admitted;
 }
 
 static void take_result(const struct node_request *request, struct dispatch *dispatch,
@@ -183,7 +187,7 @@ void enrol(struct dispatch *dispatch, struct enrolment *enrolment)
         return;
     }
     struct auth_rules *rules = auth_acquire(dispatch->options.auth);
-    encode(dispatch, rules, enrolment, &own->command);
+    const bool is_admitted = encode(dispatch, rules, enrolment, &own->command);
     auth_release(rules);
     access_describe(dispatch, &(struct dispatch_caller){0}, dispatch_method(DISPATCH_LOGIN),
                     &own->caller);
@@ -201,7 +205,7 @@ void enrol(struct dispatch *dispatch, struct enrolment *enrolment)
     };
     bool is_malformed =
         enrolment->ticket.size > 0 && !account_is_id(user_of_ticket(enrolment->ticket));
-    if (is_malformed || is_disabled(dispatch, enrolment->person)) {
+    if (is_malformed || !is_admitted || is_disabled(dispatch, enrolment->person)) {
         own->request.result.outcome = is_malformed ? COMMAND_TICKET_INVALID : COMMAND_USER_DISABLED;
         on_done(&own->request);
         return;

@@ -1,6 +1,7 @@
 /* The leader's checks of the commands of `accounts`, and the statuses of their refusals. */
 #include "chat/accounts/account_command.h"
 #include "chat/accounts/account_queries.h"
+#include "chat/accounts/newcomers.h"
 #include "chat/accounts/shares.h"
 #include "dispatch/command_rows.h"
 
@@ -53,7 +54,8 @@ static enum node_outcome check_account(const struct trial *trial, const struct c
     struct account_change change;
     if (!auth_accounts_of(trial->rules)->is_enabled ||
         command_read_account(command, &change) != 0 || exceeds_token_lifetime(trial, &change) ||
-        (change.operation == ACCOUNT_ENROL && enrols_by_other_rules(trial, &change))) {
+        (change.operation == ACCOUNT_ENROL && enrols_by_other_rules(trial, &change)) ||
+        chat_refuses_newcomer(trial->dispatch->chat, &change)) {
         return NODE_FORBIDDEN;
     }
     if (change.operation == ACCOUNT_REGISTER || change.operation == ACCOUNT_LOGIN ||

@@ -64,6 +64,8 @@ test('lost accounts without a spare stay closed until an admin opens them', asyn
   assert.equal((await workspace.signOn('new')).status, 403);
   for (const userId of ['sso:newcomers', 'ann']) await workspace.call(workspace.auditor, 'SetDisabled', { userId });
   assert.equal((await workspace.signOn('new')).status, 200);
+  await workspace.call(workspace.auditor, 'SetDisabled', { userId: 'sso:newcomers', isDisabled: true });
+  assert.deepEqual([(await workspace.signOn('new')).status, (await workspace.signOn('newer')).status], [200, 403]);
   const { code } = await workspace.call(workspace.auditor, 'CreateInvite', { userId: 'ann' });
   const { token } = await workspace.call({}, 'Register', { code, password: 'another long password' });
   await workspace.call({ authorization: `Bearer ${token}` }, 'ReadHistory', { channelId: workspace.privateId });
