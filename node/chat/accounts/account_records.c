@@ -14,6 +14,16 @@ static_assert(sizeof(struct account_holders) == 8 + ACCOUNT_ID_BYTES_MAX, "store
 
 #define VALUE_USER_ID VALUE_BYTES("user_id", MEANS_USER_ID, ACCOUNT_ID_BYTES_MAX)
 
+/* It keeps the id, and with it the memberships, from a newcomer. A change of the password may have
+ * ended any earlier reset link, so none stays valid. */
+static void require_substitute(struct checker *checker, struct bytes id, unsigned flags)
+{
+    const struct account account = {.id = id,
+                                    .password_index = checker_applied_index(checker) + 1,
+                                    .flags = ACCOUNT_IS_DISABLED | flags};
+    CHECKER_REQUIRE(checker, &account, account_record, id);
+}
+
 /* ---- gaps: closing the ways in that absent records would open ---- */
 
 /* Every account has a standing, and few other subjects do. */
@@ -31,13 +41,9 @@ static void replace_if_lost(struct checker *checker, const struct checked_subjec
     if (!may_have_had_account(checker, id, subject->key)) {
         return;
     }
-    const struct account account = {
-        .id = id,
-        .flags = ACCOUNT_IS_DISABLED |
-                 (subject->is_erased ? ACCOUNT_IS_ERASED : ACCOUNT_IS_UNCLAIMED) |
-                 (subject->is_guest ? ACCOUNT_IS_GUEST : 0u),
-    };
-    CHECKER_REQUIRE(checker, &account, account_record, id);
+    require_substitute(checker, id,
+                       (subject->is_erased ? ACCOUNT_IS_ERASED : ACCOUNT_IS_UNCLAIMED) |
+                           (subject->is_guest ? ACCOUNT_IS_GUEST : 0u));
     if (!subject->is_erased) {
         checker_report_loss(checker, "account \"%.*s\": %s", (int)id.size, (const char *)id.data,
                             account_record.if_lost);
@@ -130,14 +136,11 @@ static bool is_account(const void *value)
            account->identities.size % ACCOUNT_HASH_BYTES == 0;
 }
 
-/* It keeps the id, and with it the memberships, from a newcomer. Without a password, only an
- * unclaimed account takes a reset invite. */
+/* Without a password, only an unclaimed account takes a reset invite. */
 static void replace_account(struct checker *checker, const struct record *lost)
 {
-    const struct account account = {.id = lost->parts.person,
-                                    .flags = ACCOUNT_IS_DISABLED | ACCOUNT_IS_UNCLAIMED};
-    if (account_is_id(account.id)) {
-        CHECKER_REQUIRE(checker, &account, account_record, account.id);
+    if (account_is_id(lost->parts.person)) {
+        require_substitute(checker, lost->parts.person, ACCOUNT_IS_UNCLAIMED);
     }
 }
 
@@ -148,8 +151,8 @@ const struct record_type account_record = {
     .value = {VALUE_STRUCT(account, account_fields), .optional_count = 6, .later_count = 1,
               .is_valid = is_account},
     .on_export = EXPORTED,
-    .if_lost = "now disabled, without name, password and roles; enable it, set its roles, and send "
-               "a reset invite",
+    .if_lost = "now disabled, without name, password and roles; unless it was disabled before, "
+               "enable it, set its roles, and send a reset invite",
     .replace_lost = replace_account,
     .has_spare = true,
     .close_gap = replace_accounts,
@@ -207,17 +210,33 @@ const struct record_type standing_record = {
     .on_restore = RESTORE_KEEPS,
 };
 
-/* The substitute for a lost account stays with the provider if an identity leads to it. */
+/* The substitute for a lost account stays with the provider if an identity leads to it. The record
+ * of a replaced identity may stay, and only the account said so. An identity is therefore valid
+ * only if it is known to be the only one. */
 static void reconcile_identities(struct checker *checker)
 {
+    static const uint8_t nobody[ACCOUNT_HASH_BYTES] = {0};
+    const bool may_lack_others = checker_has_gap(checker, &identity_record);
+    struct buf seen = {0};
     CHECKER_EACH (checker, record, identity_record) {
+        const struct bytes id = record->value;
         struct account account;
-        if (CHECKER_FIND(checker, &account, account_record, record->value) &&
-            (account.flags & ACCOUNT_IS_UNCLAIMED) != 0) {
-            account.flags = (account.flags & ~(uint64_t)ACCOUNT_IS_UNCLAIMED) | ACCOUNT_IS_EXTERNAL;
-            CHECKER_REQUIRE(checker, &account, account_record, record->value);
+        if (!CHECKER_FIND(checker, &account, account_record, id) ||
+            (account.flags & ACCOUNT_IS_UNCLAIMED) == 0) {
+            continue;
         }
+        if (may_lack_others || account_list_has(buf_bytes(&seen), id)) {
+            account.identities = (struct bytes){nobody, sizeof(nobody)};
+            refuse_newcomers(checker);
+            checker_report_loss(checker, "account \"%.*s\": link its identity again; %s",
+                                (int)id.size, (const char *)id.data, NEWCOMERS_IF_GAP);
+        }
+        account_list_add(&seen, id);
+        account.flags = (account.flags & ~(uint64_t)ACCOUNT_IS_UNCLAIMED) | ACCOUNT_IS_EXTERNAL;
+        CHECKER_REQUIRE(checker, &account, account_record, id);
     }
+    (void)checker_ok(checker, buf_failed(&seen) ? ERR_NOMEM : 0);
+    buf_finish(&seen);
 }
 
 const struct record_type identity_record = {

@@ -4,7 +4,6 @@
 #include "chat/attention/attention.h"
 #include "chat/records/checker_internal.h"
 #include "chat/records/record_types.h"
-#include "store/gaps.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -91,37 +90,27 @@ static void take_damage(struct checker *checker, struct bytes damaged)
 
 /* ---- gaps ---- */
 
-static bool has_single_key(const struct record_type *type)
-{
-    return type->key[1].encoding == KEY_IS_END;
-}
-
-static bool has_gap(const struct store_gaps *gaps, const struct record_type *type)
-{
-    const struct record_key prefix = record_key_make(type, NULL, 0);
-    return store_gaps_have_record(gaps, record_key_bytes(&prefix), !has_single_key(type));
-}
-
 static void close_gap(struct checker *checker)
 {
     const struct record_type *type = checker->type;
     const struct record lost = {.type = type, .key = record_key_make(type, NULL, 0)};
-    if (!has_gap(checker->options->gaps, type)) {
+    if (!checker_has_gap(checker, type)) {
         return;
     }
     if (type->close_gap != NULL) {
         type->close_gap(checker);
-    } else if (type->replace_lost != NULL && has_single_key(type)) {
+    } else if (type->replace_lost != NULL && record_has_single_key(type)) {
         type->replace_lost(checker, &lost);
     }
 }
 
 void checker_report_gaps(const struct checker_options *options)
 {
+    const struct checker checker = {.options = options};
     const struct record_type *type;
     for (size_t i = 0; (type = record_type_at(i)) != NULL; i++) {
         const char *effect = type->if_gap != NULL ? type->if_gap : type->if_lost;
-        if (effect != NULL && effect[0] != '\0' && has_gap(options->gaps, type)) {
+        if (effect != NULL && effect[0] != '\0' && checker_has_gap(&checker, type)) {
             char line[CHECKER_LOSS_BYTES];
             (void)snprintf(line, sizeof(line), "%s, if any was in the damaged part: %s", type->name,
                            effect);

@@ -60,6 +60,11 @@ struct checker {
     struct record_key until; /* empty: no end */
 };
 
+static inline bool record_has_single_key(const struct record_type *type)
+{
+    return type->key[1].encoding == KEY_IS_END;
+}
+
 /* ---- checker_reads.c ---- */
 
 void checker_load_channels(struct checker *checker);

@@ -168,11 +168,26 @@ bool checker_has_any(struct checker *checker, const struct record_type *type)
     return checker_next(checker, &walk);
 }
 
+uint64_t checker_applied_index(struct checker *checker)
+{
+    struct store_meta meta = {0};
+    (void)checker_ok(checker, checker->store->ops->read_meta(checker->read, &meta));
+    return meta.applied_index;
+}
+
 /* ---- gaps ---- */
 
 const struct checker_options *checker_options_of(const struct checker *checker)
 {
     return checker->options;
+}
+
+bool checker_has_gap(const struct checker *checker, const struct record_type *type)
+{
+    const struct store_gaps *gaps = checker->options->gaps;
+    const struct record_key prefix = record_key_make(type, NULL, 0);
+    return gaps != NULL &&
+           store_gaps_have_record(gaps, record_key_bytes(&prefix), !record_has_single_key(type));
 }
 
 bool checker_is_in_gap(const struct checker *checker, struct record_key key)

@@ -59,6 +59,8 @@ bool checker_has_any(struct checker *checker, const struct record_type *type);
 /* Decodes the record of such a loop, or of a callback. That cannot fail. */
 #define CHECKER_DECODE(type, record, out) (void)RECORD_DECODE(type, (record)->value, out)
 
+uint64_t checker_applied_index(struct checker *checker);
+
 /* A channel that is not deleted. Valid until the callback returns. */
 struct checked_channel {
     uint64_t life;
@@ -121,6 +123,8 @@ void checker_report_file(struct checker *checker, const uint8_t *id, const struc
 /* ---- for `close_gap` ---- */
 
 const struct checker_options *checker_options_of(const struct checker *checker);
+/* True if a record of the type can be missing. */
+bool checker_has_gap(const struct checker *checker, const struct record_type *type);
 bool checker_is_in_gap(const struct checker *checker, struct record_key key);
 /* True if the key is in a gap, and has no record. */
 bool checker_may_have_lost(struct checker *checker, struct record_key key);

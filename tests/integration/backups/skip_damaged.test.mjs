@@ -66,6 +66,7 @@ test('lost accounts without a spare stay closed until an admin opens them', asyn
   assert.equal((await workspace.signOn('new')).status, 200);
   await workspace.call(workspace.auditor, 'SetDisabled', { userId: 'sso:newcomers', isDisabled: true });
   assert.deepEqual([(await workspace.signOn('new')).status, (await workspace.signOn('newer')).status], [200, 403]);
+  assert.match(await outcomeOf(workspace.call({}, 'Register', { code: workspace.endedLink, password: 'another long password' })), /INVITE_INVALID/);
   const { code } = await workspace.call(workspace.auditor, 'CreateInvite', { userId: 'ann' });
   const { token } = await workspace.call({}, 'Register', { code, password: 'another long password' });
   await workspace.call({ authorization: `Bearer ${token}` }, 'ReadHistory', { channelId: workspace.privateId });

@@ -106,6 +106,8 @@ export class Workspace {
   async addPeople() {
     const { people, team, boss } = this;
     for (const id of ['ann', 'bob', 'late', 'gus']) people[id] = await team.join(id, ['talker']);
+    this.endedLink = (await this.call(boss, 'CreateInvite', { userId: 'ann' })).code;
+    await this.call(people.ann, 'ChangePassword', { oldPassword: PASSWORD, newPassword: PASSWORD });
     Object.assign(people, { blocked: this.subject('blocked', 'talker'), outsider: this.subject('outsider', 'talker'), narrow: this.subject('narrow', 'narrow') });
     for (const sub of ['dis', 'eve']) people[sub] = bearer((await this.signOn(sub)).token);
     await enableTotp((method, request) => this.call(people.bob, method, request));

@@ -384,8 +384,10 @@ static void assert_no_wider(const struct sample *before, const struct sample *af
 {
     const struct bytes value = after != NULL ? buf_bytes(&after->value) : (struct bytes){0};
     if (before->type == &account_record) {
-        struct account account;
+        struct account was, account;
+        assert_int_equal(RECORD_DECODE(account_record, buf_bytes(&before->value), &was), 0);
         assert_int_equal(RECORD_DECODE(account_record, value, &account), 0);
+        assert_true(after == NULL || account.password_index >= was.password_index);
         assert_true(after == NULL || sample_equals(before, after) ||
                     (account.flags & ACCOUNT_IS_DISABLED) != 0);
     } else if (before->type == &conversation_record) {
@@ -441,11 +443,60 @@ static void test_a_gap_leaves_sound_records_that_allow_no_more(void **state)
     store->ops->close(store);
 }
 
+/* Two identities name ann, and one names bob. A gap hides the first `hidden`. Returns a bit for
+ * each identity that can log in to the substitute of its account. */
+static unsigned find_valid_identities(size_t hidden)
+{
+    static const char *const owners[] = {"ann", "ann", "bob"};
+    static const uint8_t hashes[][ACCOUNT_HASH_BYTES] = {{1}, {2}, {3}};
+    struct sample items[RECORD_COUNT(owners)] = {0};
+    struct snapshot records = {.items = items, .count = RECORD_COUNT(items)};
+    struct store_gaps gaps = {0};
+    struct buf damaged = {0}, report = {0};
+    struct store *store;
+    for (size_t i = 0; i < records.count; i++) {
+        const struct record_key key = RECORD_KEY(account_record, bytes_of_text(owners[i]));
+        assert_int_equal(checker_note_damage(&damaged, record_key_bytes(&key), false), 0);
+        items[i].type = &identity_record;
+        items[i].key = RECORD_KEY(identity_record, hashes[i]);
+        buf_append_text(&items[i].value, owners[i]);
+    }
+    assert_int_equal(store_memory_create(&store), 0);
+    open_gap(store, &records, 0, hidden, &gaps);
+    const struct checker_options options = {
+        .report = samples_note_finding, .context = &report, .gaps = hidden > 0 ? &gaps : NULL};
+    assert_int_equal(checker_repair(store, buf_bytes(&damaged), &options), 0);
+    samples_assert_sound(store, false, "identities");
+    records = snapshot_take(store);
+    unsigned valid = 0;
+    for (size_t i = 0; i < RECORD_COUNT(items); i++) {
+        const struct sample wanted = {.key = RECORD_KEY(account_record, bytes_of_text(owners[i]))};
+        const struct bytes value = buf_bytes(&snapshot_find(&records, &wanted)->value);
+        struct account account;
+        assert_int_equal(RECORD_DECODE(account_record, value, &account), 0);
+        valid |= (unsigned)account_has_identity(&account, hashes[i]) << i;
+        buf_finish(&items[i].value);
+    }
+    snapshot_finish(&records);
+    store_gaps_finish(&gaps);
+    buf_finish(&damaged);
+    buf_finish(&report);
+    store->ops->close(store);
+    return valid;
+}
+
+static void test_a_lost_account_takes_no_identity_that_may_have_been_replaced(void **state)
+{
+    assert_int_equal(find_valid_identities(0), 1u << 2);
+    assert_int_equal(find_valid_identities(1), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_damaged_record_of_any_type_is_rebuilt_or_named),
         cmocka_unit_test(test_a_gap_leaves_sound_records_that_allow_no_more),
+        cmocka_unit_test(test_a_lost_account_takes_no_identity_that_may_have_been_replaced),
         cmocka_unit_test(test_a_derived_type_is_rebuilt_as_a_whole),
         cmocka_unit_test(test_lost_sources_come_back_from_their_indexes),
     };
