@@ -104,7 +104,7 @@ static uint64_t number_of(const struct chunk *piece)
 /* The object of a file that a repair has left out would stay in the bucket forever. */
 static int begin_object(struct fetch *fetch, const struct chunk *piece)
 {
-    const int rc = fetch->store != NULL ? fetch_find_file(fetch, piece, false) : 0;
+    const int rc = fetch->store != NULL ? fetch_find_file(fetch, piece) : 0;
     fetch->is_object_skipped = rc == ERR_NOT_FOUND;
     if (rc != 0) {
         return fetch->is_object_skipped ? 0 : fail_loading(fetch, rc);
@@ -123,9 +123,7 @@ static int drop_object(struct fetch *fetch, const struct chunk *piece)
     fetch->damaged = piece;
     fetch->is_object_skipped = true;
     fetch->file_bytes = fetch->objects[--fetch->object_count].offset;
-    return ftruncate(fetch->fd, (off_t)fetch->file_bytes) == 0
-               ? fail_loading(fetch, fetch_find_file(fetch, piece, true))
-               : fail_output(fetch);
+    return ftruncate(fetch->fd, (off_t)fetch->file_bytes) == 0 ? 0 : fail_output(fetch);
 }
 
 static int take_piece(void *context, struct chunk *piece, int result, struct bytes contents)
@@ -155,17 +153,15 @@ static int write_objects(struct fetch *fetch)
 {
     const struct chunks *chunks = &fetch->index.chunks;
     const size_t first = fetch->row_chunk_count;
-    if (first == chunks->count) {
-        return 0;
-    }
     int rc = fetch->skipping != NULL
                  ? fail_loading(fetch, store_loaded_open(fetch->fd, &fetch->store))
                  : 0;
-    if (rc == 0) {
+    if (rc == 0 && first < chunks->count) {
         rc = chunks_read(fetch->backups, chunks->items + first, chunks->count - first,
                          &fetch->stock, take_piece, fetch);
     }
     if (fetch->store != NULL) {
+        rc = rc == 0 ? fail_loading(fetch, fetch_report_absent_files(fetch)) : rc;
         fetch->store->ops->close(fetch->store);
     }
     if (rc == 0 && fetch->object_count > 0) {

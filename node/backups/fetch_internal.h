@@ -29,8 +29,11 @@ struct fetch {
 /* fetch_rescue.c: writes a store of the rows that can be read, and sets `store_bytes` and the
  * index's head. Only the destination's errors have a line. */
 int fetch_rescue_store(struct fetch *fetch);
-/* Reports the file of a piece if `is_lost`. Also ERR_NOT_FOUND: the store has no such file. */
-int fetch_find_file(struct fetch *fetch, const struct chunk *piece, bool is_lost);
+/* Also ERR_NOT_FOUND: the store has no file for this piece. */
+int fetch_find_file(struct fetch *fetch, const struct chunk *piece);
+/* Reports each file in S3 that is not among `objects`: a piece of it is damaged, or the bucket
+ * lacked it when the backup was taken. */
+int fetch_report_absent_files(struct fetch *fetch);
 
 /* fetch_intact.c: reads the other backups, newest first, until one is whole. `out` is 0 if none is.
  */

@@ -123,28 +123,62 @@ static void report_gaps(struct rescuing *rescuing, const struct store_meta *resc
     checker_report_gaps(&rescuing->repair);
 }
 
-int fetch_find_file(struct fetch *fetch, const struct chunk *piece, bool is_lost)
+/* ---- files in S3 ---- */
+
+int fetch_find_file(struct fetch *fetch, const struct chunk *piece)
 {
     const struct store_ops *ops = fetch->store->ops;
     const struct record_key key = RECORD_KEY(file_record, piece->source);
     struct store_read *read;
     struct bytes value;
+    int rc = ops->read_begin(fetch->store, &read);
+    if (rc == 0) {
+        rc = ops->get_value(read, record_key_bytes(&key), &value);
+        ops->read_end(read);
+    }
+    return rc;
+}
+
+static int compare_to_object(const void *id, const void *object)
+{
+    return memcmp(id, ((const struct backup_object *)object)->name, FILE_ID_BYTES);
+}
+
+static void report_if_absent(const struct fetch *fetch, const uint8_t *id, struct bytes value)
+{
     struct file file;
+    if (RECORD_DECODE(file_record, value, &file) != 0 || file.is_in_bucket == 0 ||
+        (file.state != FILE_UNATTACHED && file.state != FILE_ATTACHED)) {
+        return;
+    }
+    if (fetch->object_count == 0 || bsearch(id, fetch->objects, fetch->object_count,
+                                            sizeof(*fetch->objects), compare_to_object) == NULL) {
+        char line[CHECKER_LOSS_BYTES];
+        checker_describe_file(
+            id, &file, "its contents are left out; it works if files.s3 still has them", line);
+        report_file(fetch, id, &file, bytes_of_text(line));
+    }
+}
+
+int fetch_report_absent_files(struct fetch *fetch)
+{
+    const struct store_ops *ops = fetch->store->ops;
+    struct record_key after = RECORD_PREFIX(file_record);
+    struct store_read *read;
     int rc = ops->read_begin(fetch->store, &read);
     if (rc != 0) {
         return rc;
     }
-    rc = ops->get_value(read, record_key_bytes(&key), &value);
-    rc = rc == 0 ? RECORD_DECODE(file_record, value, &file) : rc;
-    if (rc == 0 && is_lost) {
-        char line[CHECKER_LOSS_BYTES];
-        checker_describe_file(piece->source, &file,
-                              "its contents are left out; it works if files.s3 still has them",
-                              line);
-        report_file(fetch, piece->source, &file, bytes_of_text(line));
+    struct bytes key, value;
+    struct key_parts parts;
+    while (rc == 0 &&
+           (rc = ops->seek_value(read, record_key_bytes(&after), true, &key, &value)) == 0 &&
+           record_key_parse(&file_record, key, &parts)) {
+        report_if_absent(fetch, parts.id.data, value);
+        rc = record_key_copy(key, &after);
     }
     ops->read_end(read);
-    return rc;
+    return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
 /* ---- the steps ---- */

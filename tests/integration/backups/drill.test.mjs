@@ -170,6 +170,8 @@ test('a backup that lacks a file is not whole, even if the bucket has it', async
   const { stdout, stderr } = await drill([id], { code: 1 });
   assert.match(stderr, /"Søren.pdf" .* is missing from the backup/);
   assert.match(stdout, /FAILED: lost files: 1; inconsistent records: 0; the node has started/);
+  const fetched = await ctl(['backup', 'fetch', id, join(target.dir, 'fetched'), '-skip-damaged', '-config', node.configPath], { code: 4 });
+  assert.deepEqual(fetched.stderr.match(/(?<=^damaged: file "\w+" ).*?\)/gm), ['(Søren.pdf)']);
 });
 
 test('nor is one with inconsistent records, or with a damaged object', async () => {
