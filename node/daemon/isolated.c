@@ -1,12 +1,14 @@
 /* The settings of mail, push and hooks stay: a node without them would discard what is pending. */
 #include "daemon/isolated.h"
 
+#include "base/errors.h"
 #include "base/isolation.h"
 #include "base/log.h"
 #include "base/unconst.h"
 #include "config/listeners.h"
 
 #include <stdio.h>
+#include <unistd.h>
 
 static void isolate(struct config *config)
 {
@@ -30,6 +32,20 @@ int daemon_load_config(const char *path, struct config **out, char *error, size_
         isolate(*out);
     }
     return rc;
+}
+
+int daemon_check_isolation(const struct config *config, char *error, size_t error_size)
+{
+    char path[sizeof(config->cluster.data_dir) + sizeof("/" ISOLATED_MARK_NAME)];
+    (void)snprintf(path, sizeof(path), "%s/" ISOLATED_MARK_NAME, config->cluster.data_dir);
+    if (isolation_is_on() || access(path, F_OK) != 0) {
+        return 0;
+    }
+    (void)snprintf(error, error_size,
+                   "this data_dir is a copy that was restored with -isolated: start it with that "
+                   "flag. To let it mail people and write to the real buckets, delete %s",
+                   path);
+    return ERR_INVALID;
 }
 
 void daemon_log_isolation(const struct config *config)

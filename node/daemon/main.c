@@ -374,9 +374,11 @@ static int restore(const struct config *config, const struct arguments *argument
                             error, error_size);
     if (rc == 0) {
         printf("%s: %" PRIu64 " channels, %" PRIu64 " messages and %" PRIu64
-               " keys are restored; do the same on every node, then start all\n",
+               " keys are restored; %s\n",
                config->cluster.data_dir, result.backup.channel_count, result.backup.message_count,
-               result.backup.value_count);
+               result.backup.value_count,
+               isolation_is_on() ? "start this copy with -isolated"
+                                 : "do the same on every node, then start all");
     }
     if (rc == 0 && result.stays_with_root) {
         fputs("raftogram: warning: the restored data belongs to root. If the node runs as another "
@@ -522,9 +524,13 @@ static int run(const struct arguments *arguments, const struct config *config, c
         return salvage(config, arguments, error, error_size);
     }
     log_set_level((enum log_level)config->log.level);
-    return arguments->restore_path != NULL
-               ? restore(config, arguments, error, error_size)
-               : daemon_run(config, arguments->config_path, error, error_size);
+    if (arguments->restore_path != NULL) {
+        return restore(config, arguments, error, error_size);
+    }
+    start_watch_step("the data_dir");
+    const int rc = daemon_check_isolation(config, error, error_size);
+    start_watch_end();
+    return rc != 0 ? rc : daemon_run(config, arguments->config_path, error, error_size);
 }
 
 /* Keys the hash tables that clients fill, so that they cannot prepare colliding keys. */

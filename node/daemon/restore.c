@@ -12,6 +12,7 @@
 #include "base/write.h"
 #include "chat/files/file_queries.h"
 #include "chat/records/record_restore.h"
+#include "daemon/isolated.h"
 #include "daemon/restore_objects.h"
 #include "storage/data_dir.h"
 #include "store/copy.h"
@@ -179,6 +180,14 @@ static int make_file(struct restore *restore)
     return rc == 0 && fsync(restore->fd) != 0 ? fail_errno(restore) : rc;
 }
 
+/* It precedes the data, so that no crash leaves a copy without it. */
+static int mark_isolated(struct restore *restore)
+{
+    const int fd =
+        openat(restore->dir_fd, ISOLATED_MARK_NAME, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    return fd >= 0 && close(fd) == 0 && fsync(restore->dir_fd) == 0 ? 0 : fail_errno(restore);
+}
+
 /* From here on the data_dir is filled. */
 static int name_file(struct restore *restore)
 {
@@ -238,7 +247,11 @@ int daemon_restore(const struct config *config, const char *backup, bool keeps_c
                              error, error_size);
     }
     if (rc == 0) {
-        rc = name_file(&restore);
+        rc = isolation_is_on() ? mark_isolated(&restore) : 0;
+        rc = rc == 0 ? name_file(&restore) : rc;
+        if (rc != 0) {
+            (void)unlinkat(restore.dir_fd, ISOLATED_MARK_NAME, 0);
+        }
     }
     if (rc == 0) {
         *out = (struct restore_result){.backup = restore.backup.info,

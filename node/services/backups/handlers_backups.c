@@ -1,5 +1,6 @@
 /* Cluster.TakeBackup: asks the thread `backups` for a run, and waits for it on a thread of its own.
  */
+#include "base/isolation.h"
 #include "base/thread.h"
 #include "services/backups/board.h"
 
@@ -59,8 +60,10 @@ static void begin(struct work *work)
 {
     struct board *board = board_of(work->dispatch);
     if (board->options.config == NULL) {
-        dispatch_status_set(&work->call->status, DISPATCH_FAILED_PRECONDITION, "BACKUPS_DISABLED",
-                            "this node has no destination: set backups.dir or backups.s3");
+        dispatch_status_set(
+            &work->call->status, DISPATCH_FAILED_PRECONDITION, "BACKUPS_DISABLED", "%s",
+            isolation_is_on() ? "backups are off, because " ISOLATION_REASON
+                              : "this node has no destination: set backups.dir or backups.s3");
         dispatch_finish_work(work, NULL);
         return;
     }

@@ -85,6 +85,7 @@ backups: {dir: ${dir}/series, every: 1s}` });
   await assert.rejects(team.grpc(node, root, 'TestMail', { email: 'bob@example.com' }), /-isolated/);
   await assert.rejects(call('OwnFiles'), /-isolated/);
   assert.equal(await outcomeOf(call('TakeBackup')), 'FAILED_PRECONDITION BACKUPS_DISABLED');
+  await assert.rejects(call('TakeBackup'), /-isolated/);
   assert.equal((await callSlack(node, token, 'apps.connections.open')).error, 'service_unavailable');
   await assert.rejects(SlackSocket.at(url.replace(/^wss:\/\/[^/]+/, `ws://${node.http}`)), /503/);
   const uptime = async () => Number((await cluster.status(node)).uptimeSeconds);
@@ -100,6 +101,8 @@ backups: {dir: ${dir}/series, every: 1s}` });
   const env = { RAFTOGRAM_CLUSTER__DATA_DIR: join(cluster.dir, 'copy') };
   const restored = await runDaemon(['-config', node.configPath, '-isolated', '-restore', fetched], { env });
   assert.match(restored.stdout, /Files in S3 are not restored, because of -isolated/, restored.stderr);
+  const forgotten = await runDaemon(['-config', node.configPath], { env });
+  assert.deepEqual([forgotten.code, /restored with -isolated.*copy\/isolated/.test(forgotten.stderr)], [1, true], forgotten.stderr);
   assert.deepEqual(writes, []);
 
   cluster.startNode(0);
