@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "chat/messages/message_checks.h"
 #include "chat/messages/records.h"
+#include "chat/records/checker.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -68,7 +69,10 @@ static void report_lost_edits(struct checker *checker)
 
 static void report_lost_reactions(struct checker *checker)
 {
-    report_lists(checker, &reaction_list_record);
+    /* A damaged backup names the ranges that hold them. A line for each would bury its report. */
+    if (checker_options_of(checker)->gaps == NULL) {
+        report_lists(checker, &reaction_list_record);
+    }
 }
 
 /* ---- edits and reactions ---- */

@@ -150,6 +150,7 @@ export class Workspace {
     }
     await say('long', '', { kind: 'DELETE', targetSequence: regret.sequence });
     await say('long', 'corrected', { kind: 'EDIT', targetSequence: typo.sequence });
+    await say('long', '+1', { kind: 'REACTION', targetSequence: typo.sequence });
     await say('long', 'reply', { targetSequence: typo.sequence });
     await this.call(boss, 'PurgeChannel', { channelId: 'long', upToSequence: 1 });
     await this.team.call(boss, 'Propose', { data: Buffer.from(JSON.stringify({ op: 'SET', key: 'color', value: 'blue' })) });
