@@ -61,6 +61,10 @@ static int write_backup(void *context, int fd)
         if (fetching->id != fetching->latest || attempt == FETCHES_MAX || !find_later(fetching) ||
             ftruncate(fd, 0) != 0) {
             complain("%s", error);
+            if (rc == ERR_CORRUPT) {
+                complain("if the cluster still runs, it may not know of this damage: raftogramctl "
+                         "backup verify -config FILE makes it repair what it can");
+            }
             return EXIT_REFUSED;
         }
     }

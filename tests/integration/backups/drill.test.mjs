@@ -186,5 +186,5 @@ test('nor is one with inconsistent records, or with a damaged object', async () 
 
   const paths = readdirSync(join(cluster.dir, 'series'), { recursive: true }).map((name) => join(cluster.dir, 'series', name));
   writeFileSync(paths.find((path) => statSync(path).size > 1 << 20), 'damaged');
-  assert.match((await drill([], { code: 1 })).stderr, /damaged/);
+  assert.match((await drill([], { code: 1 })).stderr, /damaged[^]*backup verify/);
 });
