@@ -25,6 +25,7 @@ struct rescuing {
     int scratch_fd;
     struct store_gaps gaps;
     struct checker_options repair;
+    struct store *loaded;           /* the scratch file, during the rescue */
     struct lost_channels *channels; /* NULL: none can be lost */
 };
 
@@ -41,14 +42,32 @@ static void report_channels(void *context, struct bytes line)
     report(rescuing->fetch, &(struct backups_loss){.kind = "channels", .text = line});
 }
 
+/* The id of a private channel says nothing to the operator. Writes "" for any other. */
+static void write_name(struct store *store, struct bytes id, char *out, size_t size)
+{
+    struct private_id memory;
+    struct store_read *read;
+    struct store_channel row;
+    out[0] = '\0';
+    if (!conversation_may_be_private(id) || store->ops->read_begin(store, &read) != 0) {
+        return;
+    }
+    if (store->ops->get_channel(read, conversation_mark_id(id, &memory), &row) == 0 &&
+        row.name.size > 0) {
+        (void)snprintf(out, size, " (%.*s)", (int)row.name.size, (const char *)row.name.data);
+    }
+    store->ops->read_end(read);
+}
+
 static void report_messages(void *context, struct bytes id, uint64_t first, uint64_t last)
 {
     const struct rescuing *rescuing = context;
-    char line[LINE_BYTES];
+    char line[LINE_BYTES], name[LINE_BYTES / 2];
+    write_name(rescuing->loaded, id, name, sizeof(name));
     (void)snprintf(line, sizeof(line),
                    "messages %" PRIu64 " to %" PRIu64
-                   " of channel \"%.*s\": left out; they appear as deleted",
-                   first, last, (int)id.size, (const char *)id.data);
+                   " of channel \"%.*s\"%s: left out; they appear as deleted",
+                   first, last, (int)id.size, (const char *)id.data, name);
     report(rescuing->fetch, &(struct backups_loss){.kind = "messages",
                                                    .text = bytes_of_text(line),
                                                    .channel_id = id,
@@ -251,18 +270,17 @@ static int rescue(struct rescuing *rescuing, struct store *store)
         .identify_channel = identify_channel,
         .next_deleted = next_deleted,
     };
-    struct store *loaded = NULL;
-    int rc = 0;
+    int rc = store_loaded_open(rescuing->scratch_fd, &rescuing->loaded);
+    if (rc != 0) {
+        return rc;
+    }
     if (store_gaps_have_kind(gaps, STORE_DUMP_CHANNEL) ||
         store_gaps_have_kind(gaps, STORE_DUMP_DELETED)) {
-        rc = store_loaded_open(rescuing->scratch_fd, &loaded);
-        rc = rc == 0 ? lost_channels_create(loaded, &rescuing->repair, &rescuing->channels) : rc;
+        rc = lost_channels_create(rescuing->loaded, &rescuing->repair, &rescuing->channels);
     }
     rc = rc == 0 ? store_rescue_dump(rescuing->scratch_fd, store, &options) : rc;
     lost_channels_destroy(rescuing->channels);
-    if (loaded != NULL) {
-        loaded->ops->close(loaded);
-    }
+    rescuing->loaded->ops->close(rescuing->loaded);
     return rc;
 }
 

@@ -40,6 +40,7 @@ test('each object costs only what the report names', async (t) => {
       const expected = { file: /^file "\w+" \(.*\.bin\)[^\n]*$/, ids: /^client message ids of channel "long"/m, values: /^all keys: left out$/, messages: /^messages \d+ to/m };
       if (expected[chunk.kind]) assert.match(lost.map(({ text }) => text).join('\n'), expected[chunk.kind]);
       assert.deepEqual(lost.filter(({ text }) => /its reaction \d/.test(text)), []);
+      for (const { text } of lost.filter(({ kind, channelId }) => kind === 'messages' && channelId === workspace.privateId)) assert.match(text, /\(plans\)/);
       let missed = await workspace.restore();
       if (lost.some(({ text }) => text.startsWith('token'))) { // sessions have ended
         assert.equal((await workspace.call(await workspace.team.login('ann'), 'ReadHistory', { channelId: workspace.privateId })).messages.at(-1).payload, btoa('welcome'));

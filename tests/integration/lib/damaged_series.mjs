@@ -135,7 +135,7 @@ export class Workspace {
     await say('again', 'in a second life');
     for (const channelId of ['moved', 'again']) await this.call(ann, 'MakeChannelPrivate', { channelId, memberIds: ['bob'] });
     await say((await this.call(ann, 'OpenDirect', { userIds: ['bob'] })).channel.channelId, 'direct');
-    this.privateId = (await this.call(ann, 'CreatePrivateChannel', { memberIds: ['bob'], history: 'SINCE_JOIN' })).channel.channelId;
+    this.privateId = (await this.call(ann, 'CreatePrivateChannel', { name: 'plans', memberIds: ['bob'], history: 'SINCE_JOIN' })).channel.channelId;
     for (const [name, channelId] of [['plan ü.bin', this.privateId], ['photo.bin', 'shared']]) {
       const bytes = randomBytes(20000);
       const { fileId } = await upload(this.node, channelId, bytes, { name, headers: ann });
