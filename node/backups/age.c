@@ -1,12 +1,11 @@
 /* The age file format (c2sp.org/age). With one X25519 recipient the header has a fixed layout. */
 #include "backups/age.h"
 
+#include "backups/hmac.h"
 #include "base/base64.h"
 #include "base/bytes_reader.h"
-#include "base/check.h"
 #include "base/errors.h"
 #include "base/random.h"
-#include "base/sha256.h"
 
 #include <openssl/err.h>
 #include <openssl/evp.h>
@@ -49,32 +48,11 @@ static void work_finish(struct work *work)
     ERR_clear_error(); /* TLS on this thread would take it for its own */
 }
 
-/* RFC 2104, without the allocations of OpenSSL's HMAC(). `out` may overlap the arguments. */
-static void hmac(struct bytes key, struct bytes input, uint8_t out[SHA256_DIGEST_LENGTH])
-{
-    uint8_t pads[2][SHA256_CBLOCK];
-    CHECK(key.size <= sizeof(pads[0]));
-    for (size_t i = 0; i < sizeof(pads[0]); i++) {
-        const uint8_t byte = i < key.size ? ((const uint8_t *)key.data)[i] : 0;
-        pads[0][i] = byte ^ 0x36;
-        pads[1][i] = byte ^ 0x5c;
-    }
-    SHA256_CTX context;
-    for (size_t i = 0; i < 2; i++) {
-        sha256_begin(&context);
-        sha256_add(&context, (struct bytes){pads[i], sizeof(pads[i])});
-        sha256_add(&context, i == 0 ? input : (struct bytes){out, SHA256_DIGEST_LENGTH});
-        sha256_end(&context, out);
-    }
-    explicit_bzero(pads, sizeof(pads));
-    explicit_bzero(&context, sizeof(context));
-}
-
 /* RFC 5869, for one block of output. `info` ends with that block's number. */
 static void derive_key(struct work *work, struct bytes input, struct bytes salt, const char *info)
 {
-    hmac(salt, input, work->key);
-    hmac((struct bytes){work->key, sizeof(work->key)}, bytes_of_text(info), work->key);
+    hmac_of(salt, input, work->key);
+    hmac_of((struct bytes){work->key, sizeof(work->key)}, bytes_of_text(info), work->key);
 }
 
 static void derive_payload_key(struct work *work, const uint8_t *nonce)
@@ -86,7 +64,8 @@ static void derive_payload_key(struct work *work, const uint8_t *nonce)
 static void sign_header(struct work *work, const void *header, uint8_t mac[FIELD_BYTES])
 {
     derive_key(work, (struct bytes){work->file_key, FILE_KEY_BYTES}, (struct bytes){0}, "header\1");
-    hmac((struct bytes){work->key, sizeof(work->key)}, (struct bytes){header, SIGNED_BYTES}, mac);
+    hmac_of((struct bytes){work->key, sizeof(work->key)}, (struct bytes){header, SIGNED_BYTES},
+            mac);
 }
 
 static int derive_wrap_key(struct work *work, EVP_PKEY *own, const uint8_t *peer_bytes,
