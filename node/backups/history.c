@@ -160,24 +160,35 @@ struct choice {
     const struct run *last; /* NULL unless that is listed */
 };
 
+/* Whether the store has grown from a backup. */
+enum fit {
+    FIT_NONE,
+    FIT_TOO_RECENT, /* it is ahead, but another node of this cluster may just have taken it */
+    FIT_POSSIBLE,   /* a witness is gone, and so contradicts nothing */
+    FIT_WITNESSED,
+};
+
 /* A deleted channel keeps its row and its sequences. One that is made private leaves a row with a
  * later number. */
 static int check_witness(const struct choice *choice, const struct run *head,
-                         const struct witness *witness, bool *has_had)
+                         const struct witness *witness, enum fit *out)
 {
     struct store_channel channel;
     int rc = choice->ops->get_channel(choice->read, (struct bytes){witness->id, witness->id_size},
                                       &channel);
-    *has_had = false;
+    *out = FIT_NONE;
     if (rc != 0) {
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }
     if (channel.number != witness->channel_number) {
-        *has_had = channel.state.is_deleted || channel.number > head->log_index;
+        *out =
+            channel.state.is_deleted || channel.number > head->log_index ? FIT_POSSIBLE : FIT_NONE;
     } else if (channel.state.last_sequence >= witness->sequence) {
         int64_t timestamp_ms;
         rc = read_timestamp(choice->ops, choice->read, &channel, witness->sequence, &timestamp_ms);
-        *has_had = timestamp_ms == 0 || timestamp_ms == witness->timestamp_ms;
+        *out = timestamp_ms == witness->timestamp_ms ? FIT_WITNESSED
+               : timestamp_ms == 0                   ? FIT_POSSIBLE
+                                                     : FIT_NONE;
     }
     return rc;
 }
@@ -189,51 +200,57 @@ static bool is_of_namesake(const struct choice *choice, const struct run *head,
 {
     const struct backups_author *author = choice->author;
     const bool is_later = choice->last_id != 0 && head->id > choice->last_id &&
-                          (choice->last != NULL || head->log_index >= author->last_index);
+                          (choice->last != NULL || head->log_index > author->last_index);
     return author->is_only_voter && origin->node == author->node && is_later &&
            origin->tag != author->tag;
 }
 
-static int check_head(const struct choice *choice, const struct run *head, bool *is_continued)
+static int check_head(const struct choice *choice, const struct run *head, enum fit *out)
 {
     struct origin origin;
     int rc = origin_read(choice->backups, head, &origin);
     if (rc != 0) {
         return rc;
     }
-    const bool is_ahead = head->log_index > choice->index;
-    const bool may_be_ours = choice->last == NULL || choice->last->history == head->history;
-    const bool is_namesake = origin.node != 0 && origin.node == choice->author->node;
-    if (is_ahead && may_be_ours && !is_namesake && head->id > run_id_of(choice->author->seen_id)) {
-        return ERR_BUSY;
+    if (head->log_index > choice->index) {
+        const bool is_namesake = origin.node != 0 && origin.node == choice->author->node;
+        const bool is_recent = head->id > run_id_of(choice->author->seen_id);
+        *out = is_recent && !is_namesake ? FIT_TOO_RECENT : FIT_NONE;
+        return 0;
     }
-    *is_continued = !is_ahead && !is_of_namesake(choice, head, &origin);
-    for (size_t i = 0; i < origin.witness_count && *is_continued && rc == 0; i++) {
-        rc = check_witness(choice, head, &origin.witnesses[i], is_continued);
+    *out = is_of_namesake(choice, head, &origin) ? FIT_NONE : FIT_WITNESSED;
+    for (size_t i = 0; i < origin.witness_count && *out != FIT_NONE && rc == 0; i++) {
+        enum fit fit;
+        rc = check_witness(choice, head, &origin.witnesses[i], &fit);
+        *out = fit < *out ? fit : *out;
     }
     return rc;
 }
 
-/* A copy that nobody has written to contradicts nothing, so several heads may fit. */
+/* A copy that nobody has written to contradicts nothing, so several heads may fit. The node's last
+ * backup tells them apart, unless it is from before its cluster began another history. */
 static int find_head(const struct choice *choice, const struct catalog *catalog,
                      const struct run **out)
 {
+    bool is_too_early = false;
     for (size_t i = 0; i < catalog->count; i++) {
         const struct run *head = &catalog->runs[i];
-        bool is_continued = false;
-        const int rc = head->is_head ? check_head(choice, head, &is_continued) : 0;
+        enum fit fit = FIT_NONE;
+        const int rc = head->is_head ? check_head(choice, head, &fit) : 0;
         if (rc != 0) {
             return rc;
         }
-        if (is_continued && choice->last != NULL && choice->last->history == head->history) {
+        const bool follows_last = choice->last != NULL && choice->last->history == head->history;
+        if (follows_last && fit >= (head == choice->last ? FIT_POSSIBLE : FIT_WITNESSED)) {
             *out = head;
-            break;
+            return 0;
         }
-        if (is_continued && (*out == NULL || head->log_index >= (*out)->log_index)) {
+        if (fit >= FIT_POSSIBLE && (*out == NULL || head->log_index >= (*out)->log_index)) {
             *out = head;
         }
+        is_too_early |= fit == FIT_TOO_RECENT;
     }
-    return 0;
+    return is_too_early ? ERR_BUSY : 0;
 }
 
 int history_choose(struct backups *backups, const struct catalog *catalog,
