@@ -78,6 +78,12 @@ struct chunk *chunks_find(const struct chunks *chunks, const struct chunk *wante
     return found != NULL && found->run == wanted->run ? found : NULL;
 }
 
+bool chunks_can_replace(const struct chunks *stock, const struct chunk *chunk)
+{
+    const struct chunk *stored = chunks_find(stock, chunk);
+    return stored == NULL || stored->stored_size != OBJECT_SIZE_UNREADABLE;
+}
+
 void chunk_write_key(const struct backups *backups, const struct chunk *chunk, char out[KEY_BYTES])
 {
     char name[BACKUPS_ID_BYTES + 2 * CHUNK_HASH_BYTES + 1];

@@ -38,6 +38,8 @@ void chunks_sort(struct chunks *chunks);
 struct chunk *chunks_seek(const struct chunks *chunks, const uint8_t hash[CHUNK_HASH_BYTES],
                           uint64_t run);
 struct chunk *chunks_find(const struct chunks *chunks, const struct chunk *wanted);
+/* `stock` is a result of chunks_list(). */
+bool chunks_can_replace(const struct chunks *stock, const struct chunk *chunk);
 /* Fills an empty list with what the destination has: hashes, runs and stored sizes, sorted. */
 int chunks_list(struct backups *backups, struct chunks *out);
 

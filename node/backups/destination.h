@@ -7,6 +7,8 @@
 
 #define BATCH_OBJECTS_MAX 16
 #define BATCH_BYTES (4u << 20) /* a batch is full with this many */
+/* In a listing: an object that can be neither read nor replaced. */
+#define OBJECT_SIZE_UNREADABLE UINT32_MAX
 #define KEY_BYTES (S3_KEY_BYTES_MAX + 1)
 
 struct transfer {

@@ -34,6 +34,12 @@ static int fail(struct destination *destination, const char *path)
     return errand_fail(destination->errand, rc, "%s: %s", path, strerror(number));
 }
 
+/* The errors of one bad entry, such as an inode with a wrong checksum. */
+static bool is_damage(int number)
+{
+    return number == EIO || number == EBADMSG || number == EUCLEAN || number == ELOOP;
+}
+
 static void write_path(const struct destination *destination, const char *key, char out[PATH_BYTES])
 {
     (void)snprintf(out, PATH_BYTES, "%s%s", destination->shown, key);
@@ -149,17 +155,18 @@ static int read_file(struct destination *destination, struct transfer *item)
         return ERR_NOMEM;
     }
     const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    item->rc = fd < 0 ? ERR_NOT_FOUND : 0;
     if (fd < 0) {
-        return errno == ENOENT ? 0 : fail(destination, path);
+        item->rc = errno == ENOENT ? ERR_NOT_FOUND : ERR_CORRUPT;
+        return errno == ENOENT || is_damage(errno) ? 0 : fail(destination, path);
     }
+    item->rc = 0;
     int rc = 0;
     for (size_t done = 0; done < item->size && item->rc == 0 && rc == 0;) {
         const ssize_t size =
             pread(fd, data + done, item->size - done, (off_t)(item->offset + done));
         if (size > 0) {
             done += (size_t)size;
-        } else if (size == 0 || errno == EIO) {
+        } else if (size == 0 || is_damage(errno)) {
             item->rc = ERR_CORRUPT;
         } else if (errno != EINTR) {
             rc = fail(destination, path);
@@ -187,7 +194,8 @@ static int remove_files(struct destination *destination, struct batch *batch)
         write_path(destination, batch->items[i].key, path);
         if (unlink(path) == 0) {
             has_removed = true;
-        } else if (errno != ENOENT) {
+        } else if (errno != ENOENT && (errno == EIO || !is_damage(errno))) {
+            /* A bad inode stays until fsck. EIO may be the whole disk's, and leave data. */
             return fail(destination, path);
         }
     }
@@ -213,7 +221,9 @@ static int list(struct destination *destination, const char *folder, listed_fn e
             break;
         }
         if (fstatat(fd, entry->d_name, &status, 0) != 0) {
-            rc = errno == ENOENT ? 0 : fail(destination, path);
+            rc = is_damage(errno)  ? each(context, entry->d_name, OBJECT_SIZE_UNREADABLE)
+                 : errno == ENOENT ? 0
+                                   : fail(destination, path);
         } else if (folder[0] == '\0' ? S_ISDIR(status.st_mode) : S_ISREG(status.st_mode)) {
             rc = each(context, entry->d_name, (uint64_t)status.st_size);
         }

@@ -88,6 +88,7 @@ static int free_chunks(struct prune *prune)
     for (size_t i = 0; i < prune->stock.count; i++) {
         struct chunk *chunk = &prune->stock.items[i];
         chunk->is_marked |= chunk->run > prune->horizon;
+        chunk->stored_size = chunk->stored_size == OBJECT_SIZE_UNREADABLE ? 0 : chunk->stored_size;
         errand->total += chunk->is_marked ? 0 : chunk->stored_size;
     }
     int rc = 0;

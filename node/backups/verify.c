@@ -73,6 +73,10 @@ static int rewrite_twin(struct verify *verify, const struct run *run, enum run_p
     }
     char key[KEY_BYTES];
     run_write_key(backups, run, part, twin, key);
+    if (run->sizes[part][twin] == OBJECT_SIZE_UNREADABLE) {
+        report_spared(verify, key, false);
+        return 0;
+    }
     rc = part_seal(backups, run, part, contents);
     if (rc == 0) {
         rc = series_put_checked(backups, key, buf_bytes(contents));
@@ -259,7 +263,9 @@ static int find_damage(struct verify *verify, const struct run *run, bool is_new
         if (stored != NULL ? !stored->is_marked : is_new) {
             continue;
         }
-        rc = verify->mode == VERIFY_REPAIR ? rewrite_chunk(verify, chunk) : ERR_NOT_FOUND;
+        rc = verify->mode == VERIFY_REPAIR && chunks_can_replace(&verify->stock, chunk)
+                 ? rewrite_chunk(verify, chunk)
+                 : ERR_NOT_FOUND;
         if (rc == ERR_NOT_FOUND && out->count++ == 0) {
             chunk_write_key(verify->backups, chunk, out->first_key);
         }

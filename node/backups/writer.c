@@ -193,7 +193,8 @@ static int send(struct writer *writer, struct chunk chunk, struct bytes contents
 static int add(struct writer *writer, struct chunk chunk, struct bytes contents)
 {
     const struct chunk *known = find_known(writer, chunk.source);
-    if (known != NULL && memcmp(known->hash, chunk.hash, sizeof(chunk.hash)) == 0) {
+    if (known != NULL && memcmp(known->hash, chunk.hash, sizeof(chunk.hash)) == 0 &&
+        chunks_can_replace(&writer->stock, known)) {
         chunk.run = known->run; /* it is lost: under its old name it repairs older backups too */
         return send(writer, chunk, contents);
     }

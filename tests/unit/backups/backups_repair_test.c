@@ -102,6 +102,16 @@ static void test_a_backup_that_the_live_data_cannot_repair_stays_marked(void **s
     }
     globfree(&found);
     assert_int_equal(verify_and_repair(node), 1);
+    static const char *const marks[] = {"catalog/*-damaged", "catalog/*-unrepaired"};
+    for (size_t i = 0; i < 2; i++) {
+        struct backups_verified verified;
+        found = find(marks[i]);
+        assert_int_equal(found.gl_pathc, 1);
+        harm(found.gl_pathv[0], HARM_DELETE);
+        globfree(&found);
+        assert_int_equal(verify_in_slices(), i == 0);
+        assert_int_equal(backups_repair(bench.other, ignore, NULL, &verified), 0);
+    }
     assert_int_equal(verify_in_slices(), 0); /* nothing new */
     struct backups_entry *entries;
     size_t count;
@@ -132,6 +142,24 @@ static void test_a_chunk_is_rewritten_from_its_copy_under_another_name(void **st
     assert_int_equal(try_restore(&first.backup), 0);
     globfree(&chunks);
     globfree(&indexes);
+}
+
+/* Like a bad inode, a link to itself fails each stat() and open(). */
+static void test_an_unreadable_entry_is_one_damaged_object(void **state)
+{
+    struct node *node = start(2, 2, 20, false);
+    const struct backups_taken first = take(bench.other, node);
+    static const char *const patterns[] = {"catalog/*-index", "data/*"};
+    for (size_t i = 0; i < 2; i++) {
+        glob_t found = find(patterns[i]);
+        harm(found.gl_pathv[0], HARM_DELETE);
+        assert_int_equal(symlink(found.gl_pathv[0], found.gl_pathv[0]), 0);
+        globfree(&found);
+        assert_int_equal(try_restore(&first.backup), i == 0 ? 0 : ERR_CORRUPT);
+        assert_int_equal(verify_and_repair(node), i);
+    }
+    assert_int_equal(prune(bench.other).removed_count, 1);
+    assert_int_equal(restore_all(), 1);
 }
 
 static int get_badly_once(struct destination *destination, struct batch *batch)
@@ -246,14 +274,77 @@ static void test_a_single_voter_knows_the_backup_whose_result_it_has_missed(void
     }
 }
 
+static void remember(struct node *node, const struct backups_taken *last,
+                     const struct backups_taken *seen)
+{
+    memcpy(node->author.last_id, last->backup.id, BACKUPS_ID_BYTES);
+    memcpy(node->author.seen_id, seen->backup.id, BACKUPS_ID_BYTES);
+    node->author.last_index = last->backup.index;
+}
+
+/* The first node takes two backups. The second has the state of the earlier one, `*shared`, and so
+ * begins a history with the backup that this returns. */
+static struct backups_taken branch(struct backups_taken *shared)
+{
+    struct node *original = start(3, 1, 50, false), *copy = &bench.nodes[1];
+    open_node(copy, "b", 3, false);
+    change(copy, 50, 20);
+    *shared = take(bench.other, original);
+    change(original, 50, 20);
+    const struct backups_taken head = take(bench.other, original);
+    remember(copy, shared, &head);
+    return take(bench.other, copy);
+}
+
+static void test_a_node_that_is_overtaken_in_a_second_history_begins_no_third(void **state)
+{
+    struct backups_taken shared, taken = branch(&shared);
+    remember(&bench.nodes[0], &taken, &taken);
+    remember(&bench.nodes[1], &shared, &taken);
+    change(&bench.nodes[0], 50, 20);
+    (void)take(bench.other, &bench.nodes[0]);
+    assert_int_equal(try_take(bench.other, &bench.nodes[1], &taken), ERR_BUSY);
+}
+
+static void test_a_history_is_not_continued_because_its_witnesses_have_expired(void **state)
+{
+    struct backups_taken shared, taken = branch(&shared);
+    struct node *copy = &bench.nodes[1];
+    remember(copy, &taken, &taken);
+    for (size_t i = 0; i < 30; i++) {
+        change(copy, 50, 20);
+    }
+    taken = take(bench.other, copy);
+    remember(copy, &shared, &taken); /* as another node of the copy does */
+    change(copy, 50, 20);
+    taken = take(bench.other, copy);
+    struct backups_pruned pruned;
+    const struct backups_keep keep = {.last = 1, .own_id = taken.backup.id};
+    assert_int_equal(backups_prune(bench.other, &keep, &pruned), 0);
+    assert_int_equal(try_restore(&shared.backup), 0);
+}
+
+static void test_an_idle_single_voter_continues_the_series_on_its_former_disk(void **state)
+{
+    struct node *node = start(3, 1, 50, true);
+    node->author = (struct backups_author){.node = 1, .is_only_voter = true, .tag = 1};
+    struct backups_taken taken = take(bench.other, node);
+    run_write_id(run_id_of(taken.backup.id) - 1, taken.backup.id); /* on the other disk */
+    remember(node, &taken, &taken);
+    node->author.tag++;
+    assert_true(take(bench.other, node).is_unchanged);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         LOCKED(test_any_harm_to_any_object_is_repaired),
         ENCRYPTED(test_any_harm_to_any_object_is_repaired),
         TEST(test_one_damaged_object_of_the_catalog_costs_nothing_without_a_repair),
+        TEST(test_a_backup_that_the_live_data_cannot_repair_stays_marked),
         ENCRYPTED(test_a_backup_that_the_live_data_cannot_repair_stays_marked),
         TEST(test_a_chunk_is_rewritten_from_its_copy_under_another_name),
+        LOCKED(test_an_unreadable_entry_is_one_damaged_object),
         TEST(test_an_error_of_one_transfer_marks_nothing),
         TEST(test_the_slices_read_each_chunk_once),
         ENCRYPTED(test_the_digest_with_a_key_is_hmac),
@@ -261,6 +352,9 @@ int main(void)
         TEST(test_trims_and_deletions_begin_no_history),
         TEST(test_a_node_that_another_has_overtaken_tries_again),
         TEST(test_a_single_voter_knows_the_backup_whose_result_it_has_missed),
+        TEST(test_a_node_that_is_overtaken_in_a_second_history_begins_no_third),
+        TEST(test_a_history_is_not_continued_because_its_witnesses_have_expired),
+        TEST(test_an_idle_single_voter_continues_the_series_on_its_former_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
