@@ -40,17 +40,44 @@ static void find_last(struct inventory *inventory, const struct backups_entry *e
     }
 }
 
-int inventory_read(struct inventory *inventory, struct backups *backups, const char *last_id,
-                   bool is_unowned)
+/* Origins never change, and a bucket charges for each request. False: a head is new. */
+static bool recall_heads(struct series_summary *summary, const struct series_summary *known)
+{
+    for (size_t i = 0; i < BACKUPS_HISTORIES_MAX && summary->history_count > 1; i++) {
+        if (strcmp(summary->heads[i].id, known->heads[i].id) != 0) {
+            return false;
+        }
+        memcpy(summary->heads[i].host, known->heads[i].host, BACKUPS_HOST_BYTES);
+    }
+    return true;
+}
+
+static int list(struct backups *backups, bool with_hosts, const char *last_id, bool is_unowned,
+                struct inventory *out)
 {
     struct backups_entry *entries;
     size_t count;
-    const int rc = backups_list_origins(backups, true, &entries, &count);
+    const int rc = with_hosts ? backups_list_origins(backups, true, &entries, &count)
+                              : backups_list(backups, &entries, &count);
     if (rc == 0) {
-        *inventory = (struct inventory){0};
-        summarize(inventory, entries, count);
-        find_last(inventory, entries, count, last_id, is_unowned);
+        *out = (struct inventory){0};
+        summarize(out, entries, count);
+        find_last(out, entries, count, last_id, is_unowned);
         free(entries);
+    }
+    return rc;
+}
+
+int inventory_read(struct inventory *inventory, struct backups *backups, const char *last_id,
+                   bool is_unowned)
+{
+    struct inventory fresh;
+    int rc = list(backups, false, last_id, is_unowned, &fresh);
+    if (rc == 0 && !recall_heads(&fresh.summary, &inventory->summary)) {
+        rc = list(backups, true, last_id, is_unowned, &fresh);
+    }
+    if (rc == 0) {
+        *inventory = fresh;
     }
     return rc;
 }

@@ -340,7 +340,7 @@ enum run_result run_repair(struct keeper *keeper)
     return end(&run, rc);
 }
 
-enum run_result run_prune(struct keeper *keeper)
+bool run_prune(struct keeper *keeper)
 {
     const struct config_backups *config = keeper->board->options.config;
     const struct backups_keep keep = {.last = config->keep_last,
@@ -358,5 +358,5 @@ enum run_result run_prune(struct keeper *keeper)
                  LOG_U64("removed", pruned.removed_count), LOG_U64("kept", pruned.kept_count),
                  LOG_U64("freed_bytes", pruned.freed_bytes));
     }
-    return end(&run, rc);
+    return end(&run, rc) == RUN_DONE && !pruned.is_deferred;
 }

@@ -18,6 +18,7 @@ enum run_result run_take(struct keeper *keeper, bool ends_histories, struct back
 enum run_result run_verify(struct keeper *keeper, unsigned count);
 /* Follows a backup: see backups_repair(). */
 enum run_result run_repair(struct keeper *keeper);
-enum run_result run_prune(struct keeper *keeper);
+/* True if it has left nothing to free. */
+bool run_prune(struct keeper *keeper);
 
 #endif

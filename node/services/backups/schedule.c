@@ -34,6 +34,7 @@ struct schedule {
     uint64_t owned_for;    /* the last request for which the ownership was taken */
     bool awaits_trial;     /* a first backup might be that of a copy */
     bool wants_prune;
+    char pruned_id[BACKUPS_ID_BYTES]; /* the last backup after which nothing was left to free */
 };
 
 /* The calls of TakeBackup that a run is to serve. */
@@ -175,8 +176,9 @@ static void prune(struct schedule *schedule)
     struct keeper *keeper = &schedule->keeper;
     if (schedule->wants_prune && keeper->ownership.state == OWNERSHIP_HELD) {
         schedule->wants_prune = false;
-        if (keeper_poll(keeper, false) && keeper->ownership.state == OWNERSHIP_HELD) {
-            (void)run_prune(keeper);
+        if (keeper_poll(keeper, false) && keeper->ownership.state == OWNERSHIP_HELD &&
+            run_prune(keeper)) {
+            memcpy(schedule->pruned_id, keeper->memory.own.id, BACKUPS_ID_BYTES);
         }
     }
 }
@@ -254,12 +256,15 @@ static void take(struct schedule *schedule, const struct requests *requests, int
     struct keeper *keeper = &schedule->keeper;
     struct backup_memory *memory = &keeper->memory;
     const uint64_t begun_ns = board_now_ns();
+    const bool has_damage = keeper->inventory.summary.damaged_count > 0;
     struct backups_taken taken = {0};
     atomic_store(&board->running_since_ns, begun_ns);
     const enum run_result result =
         store_backup(keeper, requests->takes_ownership, begun_ms, &taken);
+    /* A pruning lists all chunks and reads all indexes, which an idle node need not repeat. */
+    const bool is_pruned = !has_damage && strcmp(schedule->pruned_id, taken.backup.id) == 0;
     /* What a failed run has left may be what fills the destination. */
-    schedule->wants_prune |= result == RUN_DONE || keeper->run_error[0] != '\0';
+    schedule->wants_prune |= (result == RUN_DONE && !is_pruned) || keeper->run_error[0] != '\0';
     if (can_go_on(keeper)) {
         prune(schedule);
     }

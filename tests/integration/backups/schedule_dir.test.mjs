@@ -166,6 +166,7 @@ test('a folder that cannot be written stops neither the start nor the chat, and 
 test('a folder that hangs shows in status and the log, and delays no chat, Compact, reload, shutdown or start', async (t) => {
   const [cluster, node] = await create(t, { every: '1s' });
   const release = await hang(t, join(dirname(dirname(ownerNote(node))), 'lock'));
+  await say(cluster, 'only a change needs the lock');
   await untilStatus('the error', cluster, node, ({ error }) => /has not responded/.test(error));
   assert.equal(await metric(node, 'raftogram_backup_failing'), 1);
   await say(cluster, 'still works');

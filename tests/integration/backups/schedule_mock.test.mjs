@@ -49,6 +49,32 @@ test('a bucket whose listing omits new objects is an error, and no reason to try
   assert.equal((await statusOf(cluster, node)).error, '');
 });
 
+// polls_test.c shows that a day has at most 750 polls, however often Status is called.
+test('an idle day costs under 2,500 GETs and listings, also with two histories and a large series', async (t) => {
+  const { store, cluster, node } = await create(t, '1h');
+  await say(cluster, 'the last change');
+  const { backupId } = await take(cluster, node);
+  for (const [key, bytes] of [...store.objects].filter(([each]) => each.includes(`${backupId}-origin`))) {
+    store.objects.delete(key);
+    store.objects.set(key.replace('origin-00000000-00000000', `origin-${backupId}`), bytes);
+  }
+  await untilStatus('two histories', cluster, node, ({ histories }) => histories.length === 2);
+  await take(cluster, node);
+
+  const gets = () => store.requests.filter(({ method }) => method === 'GET');
+  const polls = () => gets().filter(({ key }) => key.includes('/node-')).length;
+  async function costOf(work) {
+    Object.assign(store, { requests: [], listings: [] });
+    await work();
+    assert.deepEqual(store.listings.filter(({ prefix }) => !prefix.endsWith('/catalog/')), []);
+    return [gets().length, store.listings.length];
+  }
+  const run = await costOf(() => take(cluster, node));
+  const watched = await costOf(() => untilStatus('polls', cluster, node, () => polls() >= 4));
+  const day = run.map((count, i) => 24 * count + 750 * watched[i] / polls());
+  assert.ok(Math.max(...day) < 2500, `${day} GETs and listings`);
+});
+
 test('a new key needs no restart, and -check-config tries the key', async (t) => {
   const { store, cluster, node } = await create(t, '1h');
   store.renewCredentials();
