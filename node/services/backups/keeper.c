@@ -187,7 +187,17 @@ static void select_series(struct keeper *keeper, struct backups *notes)
         return;
     }
     if (key != keeper->memory.key) {
-        keeper->memory = (struct backup_memory){.series = keeper->memory.series, .key = key};
+        const bool has_backups = keeper->memory.success.unix_ms != 0;
+        if (has_backups) {
+            log_warn("backups",
+                     "backups.key_file has changed, which begins a new series: keep a copy of the "
+                     "key elsewhere, and see raftogramctl backup list for the former series",
+                     LOG_STR("event", "backup_key_changed"));
+        }
+        keeper->memory = (struct backup_memory){
+            .series = keeper->memory.series,
+            .key = key,
+            .has_former_series = has_backups || keeper->memory.has_former_series};
     }
     backups_close(keeper->notes);
     backups_select(notes, series.id);

@@ -14,7 +14,7 @@
 #define SUCCESS_BYTES (3 * WORD + BACKUPS_ID_BYTES)
 #define VERIFICATION_BYTES (3 * WORD)
 #define MEMORY_BYTES_MIN (6 * WORD + SUCCESS_BYTES)
-#define MEMORY_BYTES (MEMORY_BYTES_MIN + VERIFICATION_BYTES + 2 * WORD + SUCCESS_BYTES)
+#define MEMORY_BYTES (MEMORY_BYTES_MIN + VERIFICATION_BYTES + 3 * WORD + SUCCESS_BYTES)
 #define OWNER_BYTES (5 * WORD)
 #define SCHEDULE_BYTES_MIN (3 * WORD + SUCCESS_BYTES)
 #define SCHEDULE_BYTES (SCHEDULE_BYTES_MIN + VERIFICATION_BYTES)
@@ -87,6 +87,7 @@ void notes_load_memory(struct dispatch *dispatch, struct backup_memory *out)
     out->key = take(&at);
     out->tag = take(&at);
     take_success(at, &out->own);
+    out->has_former_series = load_u64(at + SUCCESS_BYTES) != 0;
 }
 
 int notes_save_memory(struct dispatch *dispatch, const struct backup_memory *memory)
@@ -102,6 +103,7 @@ int notes_save_memory(struct dispatch *dispatch, const struct backup_memory *mem
     at = put(at + SUCCESS_BYTES + VERIFICATION_BYTES, memory->key);
     at = put(at, memory->tag);
     put_success(at, &memory->own);
+    (void)put(at + SUCCESS_BYTES, memory->has_former_series);
     store_u64(data, checksum64(data + WORD, sizeof(data) - WORD));
     return data_dir_write_file(dispatch->options.backups->dir, FILE_NAME,
                                (struct bytes){data, sizeof(data)});

@@ -19,6 +19,7 @@ struct backup_memory {
     /* The last success of this very node, and the tag of its runs since: see backups_author. */
     struct backup_success own;
     uint64_t tag;
+    bool has_former_series; /* of another key, in the same destination */
 };
 /* Leaves `out` zeroed if the file is missing or damaged. */
 void notes_load_memory(struct dispatch *dispatch, struct backup_memory *out);

@@ -87,12 +87,22 @@ static int require_backups(struct backups *notes)
     return rc == 0 && count == 0 ? ERR_NOT_FOUND : rc;
 }
 
+static int require_series(struct backups *notes)
+{
+    struct backups_series *series = NULL;
+    size_t count = 0;
+    const int rc = backups_list_series(notes, &series, &count);
+    free(series);
+    return rc == 0 && count == 0 ? ERR_NOT_FOUND : rc;
+}
+
 /* Once a copy has used a bucket, a new node cannot tell to which of the two clusters it belongs. */
 static int judge_without_note(struct ownership *ownership, struct backups *notes)
 {
     const bool is_shared = board_of(ownership->dispatch)->is_shared;
-    if (!is_shared && ownership->memory->success.unix_ms != 0) {
-        const int rc = require_backups(notes);
+    const bool has_backups = ownership->memory->success.unix_ms != 0;
+    if (!is_shared && (has_backups || ownership->memory->has_former_series)) {
+        const int rc = has_backups ? require_backups(notes) : require_series(notes);
         if (rc != 0) {
             return rc;
         }
