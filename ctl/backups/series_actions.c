@@ -82,7 +82,9 @@ static void print_table(const struct series_session *session)
         const struct series_info *info = &session->all[i];
         if (info->has_other_key) {
             printf("the series %s %s%s\n", info->id,
-                   info->is_encrypted ? "needs another backups.key_file" : "is not encrypted",
+                   info->backup_count == 0 ? "has no backup"
+                   : info->is_encrypted    ? "needs another backups.key_file"
+                                           : "is not encrypted",
                    info == session->chosen ? ""
                                            : "; if it is a former one, prune -cluster ends it");
         }

@@ -30,9 +30,9 @@ static bool find_later(struct fetching *fetching)
 {
     struct backups_entry *entries = NULL;
     size_t count = 0;
-    const bool is_later = backups_list(fetching->session->backups, &entries, &count) == 0 &&
-                          count > 0 &&
-                          strcmp(series_latest(entries, count)->id, fetching->latest) != 0;
+    const bool is_later =
+        backups_list_origins(fetching->session->backups, true, &entries, &count) == 0 &&
+        count > 0 && strcmp(series_latest(entries, count)->id, fetching->latest) != 0;
     if (is_later) {
         memcpy(fetching->latest, series_latest(entries, count)->id, sizeof(fetching->latest));
     }

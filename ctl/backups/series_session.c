@@ -70,6 +70,7 @@ static int examine(struct series_session *session, struct series_info *info)
         info->newest_ms = entry->unix_ms;
         info->intact_ms =
             entry->is_damaged || entry->unix_ms > future_ms ? info->intact_ms : entry->unix_ms;
+        info->index = entry->index;
         info->is_encrypted = entry->is_encrypted;
         info->is_candidate |= wanted == NULL || strcmp(entry->id, wanted) == 0;
     }
@@ -196,7 +197,11 @@ const struct backups_entry *series_latest(const struct backups_entry *entries, s
 {
     const struct backups_entry *latest = &entries[count - 1];
     for (size_t i = count; i-- > 0;) {
-        latest = entries[i].is_head && entries[i].index > latest->index ? &entries[i] : latest;
+        const struct backups_entry *entry = &entries[i];
+        const bool has_more = entry->message_count != latest->message_count
+                                  ? entry->message_count > latest->message_count
+                                  : entry->index > latest->index;
+        latest = entry->is_head && has_more ? entry : latest;
     }
     return latest;
 }
@@ -205,8 +210,8 @@ static void explain_head(const char *before, const struct backups_entry *head, c
 {
     char time[64];
     output_format_time((uint64_t)head->unix_ms, time, sizeof(time));
-    complain("%s %s (%s, host %s, log index %" PRIu64 ")%s", before, head->id, time,
-             head->host[0] != '\0' ? head->host : "unknown", head->index, after);
+    complain("%s %s (%s, host %s, %" PRIu64 " messages)%s", before, head->id, time,
+             head->host[0] != '\0' ? head->host : "unknown", head->message_count, after);
 }
 
 void series_explain_latest(const struct series_session *session, const struct backups_entry *latest)
@@ -219,7 +224,7 @@ void series_explain_latest(const struct series_session *session, const struct ba
         }
         if (!is_explained) {
             explain_head("a cluster and its copy have both written this series; taking", latest,
-                         ", of the longest history");
+                         ", which has the most messages");
         }
         explain_head("another history ends with", other, "; to get that one, name its id");
         is_explained = true;
@@ -231,8 +236,13 @@ void series_explain_latest(const struct series_session *session, const struct ba
     }
     for (size_t i = 0; i < session->all_count; i++) {
         const struct series_info *info = &session->all[i];
-        if (info->has_other_key && info->intact_ms > session->chosen->newest_ms) {
-            complain("the series %s has later backups, but %s", info->id,
+        const bool is_later = info->intact_ms > session->chosen->newest_ms;
+        /* A node that was started before its restore has begun an empty series. */
+        const bool is_apart =
+            info->backup_count > 0 && !series_share_cluster(info, session->chosen);
+        if (info->has_other_key && (is_later || is_apart)) {
+            complain("the series %s has %s, but %s", info->id,
+                     is_later ? "later backups" : "backups of another cluster",
                      info->is_encrypted ? "needs its own key" : "is not encrypted");
         }
     }

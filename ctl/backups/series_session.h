@@ -13,6 +13,7 @@ struct series_info {
     int64_t oldest_ms; /* these two: in the order of the backups */
     int64_t newest_ms;
     int64_t intact_ms; /* of the newest intact backup whose date is not in the future; 0: none */
+    uint64_t index;    /* of the newest backup */
     bool is_encrypted;
     bool has_other_key; /* than the configuration; having none counts as one */
     bool is_candidate;  /* it has a backup that the command may mean */
@@ -39,7 +40,8 @@ int series_run(const struct arguments *arguments, const char *what,
 int series_refuse(struct series_session *session, int rc);
 int series_refuse_empty(const struct series_session *session);
 int series_prepare_writing(const struct series_session *session);
-/* Of several histories, takes the head with the longest log. `count` is not 0. */
+/* Of several histories, takes the head with the most messages, then the longest log. `count` is not
+ * 0. */
 const struct backups_entry *series_latest(const struct backups_entry *entries, size_t count);
 /* Says on stderr why `latest` may not be the backup that is wanted. */
 void series_explain_latest(const struct series_session *session,

@@ -76,6 +76,7 @@ struct backups_entry {
     bool is_head;       /* the newest of its history */
     char host[BACKUPS_HOST_BYTES]; /* these two: printable; empty unless the origin was read */
     char parent[BACKUPS_ID_BYTES];
+    uint64_t message_count; /* of one of several heads, with its origin; 0: unknown */
 };
 /* Lists the complete backups in the order in which they were taken. The caller frees `*out`.
  * Errors, here and below: ERR_VERSION, ERR_FULL, the destination's, the watch's. */

@@ -8,6 +8,15 @@
 
 enum origins { ORIGINS_NONE, ORIGINS_OF_HEADS, ORIGINS_ALL };
 
+static int count_messages(struct backups *backups, const struct run *run, uint64_t *out)
+{
+    struct index index = {0};
+    const int rc = index_read(backups, run, &index);
+    *out = rc == 0 ? index.head.meta.message_count : 0;
+    index_finish(&index);
+    return rc == ERR_CORRUPT ? 0 : rc;
+}
+
 static int describe_all(struct backups *backups, const struct catalog *catalog,
                         enum origins origins, struct backups_entry *entries, size_t *count)
 {
@@ -24,6 +33,13 @@ static int describe_all(struct backups *backups, const struct catalog *catalog,
         const bool is_rival = run->is_head && catalog->history_count > 1;
         if (is_readable && origins >= (is_rival ? ORIGINS_OF_HEADS : ORIGINS_ALL)) {
             rc = history_describe(backups, run, entry);
+            if (rc == 0 && is_rival) {
+                rc = count_messages(backups, run, &entry->message_count);
+            }
+        }
+        if (rc == ERR_ACCESS) { /* the credentials may allow nothing but listings */
+            backups->errand.error[0] = '\0';
+            rc = 0;
         }
     }
     return rc;

@@ -40,6 +40,7 @@ test('an older snapshot of the running machine prunes only its own backups, unti
   await sayMany(cluster, 20);
   const original = await change(cluster, node);
   await swap(cluster, 'original', 'snapshot');
+  for (let i = 0; i < 40; i += 1) await cluster.client(node).propose({ op: 'SET', key: 'a', value: `${i}` }); // a longer log
   const ids = [];
   while (ids.length < 5) ids.push(await change(cluster, node));
   await untilPruned(node, ids[2]);

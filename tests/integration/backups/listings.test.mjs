@@ -60,6 +60,13 @@ test('no backup is missed without tokens, or if a page ends with the key of anot
   await backup(['verify']);
 });
 
+test('list needs only the permission to list', async (t) => {
+  const all = await listed(node);
+  store.intercept = (_, response) => (refuse(response, 403, 'AccessDenied'), true);
+  t.after(() => { store.intercept = undefined; });
+  assert.deepEqual(await listed(node), all);
+});
+
 test('a listing that cannot end is an error', async () => {
   const cases = [[[], '', /without a continuation token/], [[], 'same', /too many empty pages/], [[['backups/a', 1]], 'same', /does not advance/]];
   for (const [objects, token, error] of cases) {
