@@ -16,6 +16,7 @@ enum relation { RELATION_NONE, RELATION_UNKNOWN, RELATION_CERTAIN };
 struct pruning {
     struct series_session *session;
     struct backups_keep keep;
+    bool has_lineage;                              /* of the chosen series */
     enum relation relations[BACKUPS_CLUSTERS_MAX]; /* of each other series to the chosen one */
 };
 
@@ -32,7 +33,7 @@ static void find_relations(struct pruning *pruning)
 {
     struct series_session *session = pruning->session;
     uint64_t own = 0, other = 0;
-    const bool has_lineage = session->all_count > 1 && read_lineage(session, session->chosen, &own);
+    pruning->has_lineage = session->all_count > 1 && read_lineage(session, session->chosen, &own);
     for (size_t i = 0; i < session->all_count; i++) {
         const struct series_info *info = &session->all[i];
         if (info == session->chosen) {
@@ -40,7 +41,7 @@ static void find_relations(struct pruning *pruning)
         }
         if (series_share_cluster(info, session->chosen)) {
             pruning->relations[i] = RELATION_CERTAIN;
-        } else if (has_lineage && read_lineage(session, info, &other)) {
+        } else if (pruning->has_lineage && read_lineage(session, info, &other)) {
             pruning->relations[i] = own == other ? RELATION_CERTAIN : RELATION_NONE;
         } else {
             pruning->relations[i] = RELATION_UNKNOWN;
@@ -70,8 +71,14 @@ static const struct series_info *find_successor(const struct pruning *pruning)
         last_ms = unix_ms > last_ms && !is_in_future(pruning, unix_ms) ? unix_ms : last_ms;
     }
     for (size_t i = 0; i < session->all_count; i++) {
-        if (pruning->relations[i] != RELATION_NONE && session->all[i].intact_ms > last_ms) {
-            return &session->all[i];
+        const struct series_info *info = &session->all[i];
+        /* Only a former series may be unreadable, since its key is not needed. A restore continues
+         * the log, so a shorter one may be that of a new and empty cluster. */
+        const bool is_likely = pruning->relations[i] == RELATION_UNKNOWN && !pruning->has_lineage &&
+                               info->index >= session->chosen->index;
+        const bool is_related = pruning->relations[i] == RELATION_CERTAIN || is_likely;
+        if (is_related && !info->has_other_key && info->intact_ms > last_ms) {
+            return info;
         }
     }
     return NULL;
@@ -89,12 +96,17 @@ static int decide_end(const struct pruning *pruning, bool *ends)
     const struct series_info *successor = is_meant ? find_successor(pruning) : NULL;
     const bool has_yes = (arguments->options & OPTION(YES)) != 0;
     if (is_meant && has_yes && successor == NULL) {
-        complain("%s is no former series: none here has a later intact backup of the same chat. "
-                 "Run raftogramctl backup now first, or leave out -yes",
-                 session->cluster_id);
+        complain(
+            "%s is no former series: none here has a later intact backup of the same chat "
+            "for this configuration's key. Run raftogramctl backup now first, or leave out -yes",
+            session->cluster_id);
         return EXIT_REFUSED;
     }
     *ends = successor != NULL && (has_yes || prompt_is_attended(arguments));
+    if (*ends && pruning->relations[successor - session->all] == RELATION_UNKNOWN) {
+        complain("%s cannot be read, so it is not certain that %s has the same chat",
+                 session->cluster_id, successor->id);
+    }
     if (*ends && !has_yes) {
         complain("this removes the series %s for good, with its newest backup; %s has later ones",
                  session->cluster_id, successor->id);
@@ -142,15 +154,19 @@ static bool report_former_series(const struct pruning *pruning)
     bool is_left = false;
     for (size_t i = 0; i < session->all_count; i++) {
         const struct series_info *info = &session->all[i];
-        if (pruning->relations[i] == RELATION_NONE || !may_be_earlier(pruning, info->oldest_ms) ||
-            info->intact_ms > session->chosen->newest_ms) {
+        const bool is_certain = pruning->relations[i] == RELATION_CERTAIN;
+        const bool ends_later = info->intact_ms > session->chosen->newest_ms;
+        const bool may_be_former =
+            !ends_later || (is_certain && info->oldest_ms < session->chosen->oldest_ms);
+        if (pruning->relations[i] == RELATION_NONE || !may_be_former ||
+            !may_be_earlier(pruning, info->oldest_ms)) {
             continue;
         }
-        const bool is_certain = pruning->relations[i] == RELATION_CERTAIN;
         is_left |= is_certain;
         complain("the series %s %s from before a restore or another key, and still has earlier "
-                 "data; prune it too, with -cluster %s -yes",
-                 info->id, is_certain ? "is" : "may be", info->id);
+                 "data; %sprune it too, with -cluster %s -yes",
+                 info->id, is_certain ? "is" : "may be",
+                 ends_later ? "if its cluster still runs, stop that; then " : "", info->id);
     }
     return is_left;
 }

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { cpSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { YEAR_MS, setClock } from '../lib/clock.mjs';
@@ -18,6 +18,16 @@ const run = (program, args, input) => execFileSync(program, args, { input, stdio
 const seriesOf = async (node) => (await ctl(['backup', 'series', '-addr', node.grpc])).stdout.trim();
 const pruneArgs = (series, ...flags) => ['prune', '-cluster', series, '-before', new Date().toISOString(), ...flags];
 
+// Lists a backup in a series, without its contents.
+function addBackup(node, series, version, { unixMs = Date.now(), index = 0 } = {}) {
+  const catalog = join(node.backups, series, 'catalog');
+  const [time, zero] = [unixMs.toString(16).padStart(12, '0'), '0'.repeat(16)];
+  const paths = ['claim-00000000-00000000', `done-${time}-${index.toString(16).padStart(16, '0')}-${zero}-0`].map((part) => join(catalog, `v${version}-00000099-00000001-${part}`));
+  mkdirSync(catalog, { recursive: true });
+  for (const path of paths) writeFileSync(path, '');
+  return paths;
+}
+
 test('with a key', needs(runs('age', '--version'), 'age is missing; ./do setup installs it'), async (t) => {
   const [cluster, node] = await create(t);
   const [key, file] = ['key', 'fetched'].map((name) => join(cluster.dir, name));
@@ -27,7 +37,11 @@ test('with a key', needs(runs('age', '--version'), 'age is missing; ./do setup i
   const plain = await seriesOf(node);
   const secret = randomBytes(2000); // zstd stores it as it is
   run('age-keygen', ['-o', key]);
+  renameSync(node.backups, `${node.backups}.disk`);
   await restartWith(cluster, { key_file: key });
+  await assert.rejects(take(cluster, node), /not mounted/);
+  await node.process.event('backup_key_changed');
+  renameSync(`${node.backups}.disk`, node.backups);
   await cluster.client(node).send({ channelId: 'a', payload: secret });
   await take(cluster, node);
   const series = await seriesOf(node);
@@ -68,7 +82,16 @@ test('with a key', needs(runs('age', '--version'), 'age is missing; ./do setup i
 
   await t.test('prune ends the former series without their keys, but not the current one', async () => {
     const current = await seriesOf(node);
+    const unreadable = ['f'.repeat(32), current.slice(0, 16).padEnd(32, 'f')]; // of another chat, and of a key that is lost
+    for (const name of unreadable) addBackup(node, name, 2);
     assert.match((await offline(node, pruneArgs(current, '-yes'), { code: 1 })).stderr, /no former series/);
+    for (const name of unreadable) rmSync(join(node.backups, name), { recursive: true });
+    addBackup(node, unreadable[0], 2, { unixMs: 1, index: 1000 }); // the lost chat, beside a node that was started empty
+    assert.match((await offline(node, pruneArgs(unreadable[0], '-yes'), { code: 1 })).stderr, /no former series/);
+    assert.match((await offline(node, ['fetch', 'latest', file])).stderr, /ffff has backups of another cluster/);
+    rmSync(join(node.backups, unreadable[0]), { recursive: true });
+    addBackup(node, unreadable[0], 2, { unixMs: 1, index: 1 });
+    assert.match((await offline(node, pruneArgs(unreadable[0], '-yes'))).stderr, /not certain/);
     for (const former of [series, plain]) await offline(node, pruneArgs(former, '-yes'));
     assert.deepEqual(readdirSync(node.backups), [current]);
     await offline(node, ['fetch', 'latest', file, '-cluster', plain]);
@@ -88,6 +111,9 @@ test('prune -before fails while the series from before a restore is left, and as
   await change(cluster, node);
   const current = await seriesOf(node);
   assert.match((await offline(node, pruneArgs(current), { code: 1 })).stderr, new RegExp(`${former} is from before a restore`));
+  const later = addBackup(node, former, 1);
+  assert.match((await offline(node, pruneArgs(current), { code: 1 })).stderr, new RegExp(`${former} .*still runs`));
+  for (const path of later) rmSync(path);
   assert.equal((await offlineJson(node, pruneArgs(former))).keptCount, 1);
   for (const [reply, code] of [['no', 1], ['yes', 0]]) {
     const result = JSON.parse(run('python3', [join(ROOT, 'tests/integration/lib/terminal.py'), JSON.stringify([['for good', `${reply}\n`]]),
