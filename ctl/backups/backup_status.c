@@ -111,7 +111,8 @@ static void print_series(const Raftogram__V1__StatusResponse *const *statuses, s
     if (latest->last_success_unix_ms > 0) {
         (void)snprintf(text, sizeof(text), "last backup %s ago%s, in ", age, running);
     } else {
-        (void)snprintf(text, sizeof(text), "NO BACKUP yet%s, in ", running);
+        (void)snprintf(text, sizeof(text), "%s%s, in ",
+                       latest->damaged_count > 0 ? "NO INTACT BACKUP" : "NO BACKUP yet", running);
     }
     print_line(node_id, text, own->destination);
     print_findings(node_id, latest);

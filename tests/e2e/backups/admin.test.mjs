@@ -30,6 +30,7 @@ test('the words give the verification and the encryption, and damage or a second
   assert.equal(damaged.sign, 'Backups damaged');
   assert.match(damaged.warnings[0], /^2 backups are damaged/);
   assert.doesNotMatch(damaged.text, /good/);
+  assert.match(of({ damagedCount: 2, lastSuccessUnixMs: '0' }).text, /no intact backup/);
   const copied = of({ histories: [{ host: 'chat1' }, { host: '' }] });
   assert.equal(copied.sign, 'Backups conflict');
   assert.match(copied.warnings[0], /^2 copies.*an unknown server, chat1/);
