@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { attach } from '../lib/attachments.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { metric } from '../lib/prometheus.mjs';
 import { MockS3, refuse } from '../lib/s3.mjs';
@@ -95,3 +96,33 @@ test('the nodes of a bucket share the verification, and an object that cannot be
   store.intercept = undefined;
   for (const node of cluster.running) await untilStatus('no error', cluster, node, ({ error }) => !error);
 });
+
+// backups_repair_test.c does the same to the other kinds of object.
+for (const hasKey of [false, true]) {
+  test(`any harm to a note or to a piece of a file in S3 is repaired, ${hasKey ? 'with' : 'without'} a key`, async (t) => {
+    const store = await MockS3.start();
+    store.markers = store.objects; // so that it lists them
+    const keys = { s3: bucketOf(store, 'backups/'), ...(hasKey && { key_file: join(store.dir, 'key') }) };
+    if (hasKey) writeFileSync(keys.key_file, `AGE-SECRET-KEY-1${'GFPYYSJZ'.repeat(6)}GFPQ4EGAEX`, { mode: 0o600 });
+    const cluster = await Cluster.start({ size: 1, extra: `${section(keys)}\n${store.section({ prefix: 'files/' })}` });
+    t.after(() => cluster.destroy().finally(() => store.destroy()));
+    const [node] = cluster.nodes;
+    await cluster.client(node).createChannel({ channelId: 'a' });
+    await attach(cluster, 'a', randomBytes(100000));
+    const { backupId } = await take(cluster, node);
+    const objects = [...store.objects].filter(([key, { length }]) => key.includes('/notes/') || (key.includes('/data/') && length > 100000));
+    assert.equal(objects.length, 3);
+    for (const [key, { length }] of objects) {
+      for (const harm of [(bytes) => flipped(bytes, 20), (bytes) => bytes.subarray(0, 20), () => undefined]) {
+        const harmed = harm(store.objects.get(key));
+        store.objects[harmed ? 'set' : 'delete'](key, harmed);
+        if (key.includes('/data/')) await offline(node, ['verify'], { code: 1 });
+        await take(cluster, node);
+        const { error, damagedCount, isUnowned } = await statusOf(cluster, node);
+        assert.deepEqual([error, damagedCount, isUnowned, store.objects.get(key).length], ['', 0, false, length]);
+        assert.notEqual(store.objects.get(key), harmed);
+      }
+    }
+    await offline(node, ['fetch', backupId, join(cluster.dir, 'fetched')]);
+  });
+}
