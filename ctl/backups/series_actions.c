@@ -4,6 +4,7 @@
 #include "backups/series_fetch.h"
 #include "backups/series_prune.h"
 #include "backups/series_session.h"
+#include "base/clock.h"
 #include "cli/complain.h"
 #include "cli/output.h"
 
@@ -63,7 +64,11 @@ static void add_row(struct table *table, const struct backups_entry *entry, size
     (void)snprintf(text, sizeof(text), "%016" PRIx64, entry->state_hash);
     table_add_text(table, entry->is_encrypted ? "encrypted" : text);
     table_add_text(table, entry->host[0] != '\0' ? entry->host : "-");
-    const char *note = entry->is_damaged ? "damaged" : entry->is_foreign ? "not by the owner" : "";
+    const bool is_future = entry->unix_ms > clock_wall_ms(clock_system()) + BACKUPS_CLOCK_SKEW_MS;
+    const char *note = entry->is_damaged   ? "damaged"
+                       : entry->is_foreign ? "not by the owner"
+                       : is_future         ? "date in the future"
+                                           : "";
     (void)snprintf(text, sizeof(text), "history %zu%s%s", history, note[0] != '\0' ? ", " : "",
                    note);
     table_add_text(table, history != 0 ? text : note);

@@ -142,7 +142,7 @@ static bool report_earlier_backups(const struct pruning *pruning)
                  is_future ? "has a date in the future, and so may be older than -before"
                            : "is older than -before",
                  entry->is_head && !is_newest ? "raftogramctl backup own ends its history"
-                                              : "there is a later intact backup");
+                                              : "there is a later intact backup in this series");
     }
     return is_left;
 }

@@ -229,6 +229,10 @@ void series_explain_latest(const struct series_session *session, const struct ba
         explain_head("another history ends with", other, "; to get that one, name its id");
         is_explained = true;
     }
+    if (latest->has_unlisted_index) {
+        complain("a later backup has an index but is not listed: it is unfinished, or has lost "
+                 "its empty files in catalog/");
+    }
     if (latest->is_foreign && !is_explained) {
         complain("%s was taken by a node whose data_dir was copied or moved; if that was a "
                  "drill, fetch the owner's newest from raftogramctl backup list",
@@ -332,6 +336,8 @@ int series_refuse_empty(const struct series_session *session)
              is_dir ? "" : "/", is_dir ? "" : config->s3.prefix,
              series_is_dir_relative(session)
                  ? ", which starts at the working directory; run this where the node runs"
+             : session->has_cluster
+                 ? "; if this is a copy, it needs the empty files in catalog/ too"
                  : "");
     return EXIT_REFUSED;
 }

@@ -71,9 +71,10 @@ struct backups_entry {
     /* The rest is set only in lists. */
     bool is_unrepaired; /* it is damaged, and backups_repair() could not change that */
     bool is_encrypted;
-    bool has_leftovers; /* of a run after the newest backup, which only a later one frees */
-    uint64_t history;   /* the same for backups that continue each other */
-    bool is_head;       /* the newest of its history */
+    bool has_leftovers;      /* of a run after the newest backup, which only a later one frees */
+    bool has_unlisted_index; /* such a run has written its index */
+    uint64_t history;        /* the same for backups that continue each other */
+    bool is_head;            /* the newest of its history */
     char host[BACKUPS_HOST_BYTES]; /* these two: printable; empty unless the origin was read */
     char parent[BACKUPS_ID_BYTES];
     uint64_t message_count; /* of one of several heads, with its origin; 0: unknown */

@@ -28,7 +28,9 @@ static int describe_all(struct backups *backups, const struct catalog *catalog,
         }
         struct backups_entry *entry = &entries[(*count)++];
         *entry = run_describe(run);
-        entry->has_leftovers = !run_is_backup(&catalog->runs[catalog->count - 1]);
+        const struct run *last = &catalog->runs[catalog->count - 1];
+        entry->has_leftovers = !run_is_backup(last);
+        entry->has_unlisted_index = entry->has_leftovers && last->has[RUN_INDEX];
         const bool is_readable = !run->is_encrypted || backups->key != NULL;
         const bool is_rival = run->is_head && catalog->history_count > 1;
         if (is_readable && origins >= (is_rival ? ORIGINS_OF_HEADS : ORIGINS_ALL)) {

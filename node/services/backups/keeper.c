@@ -344,8 +344,9 @@ bool keeper_poll(struct keeper *keeper, bool takes_ownership)
         keeper_set_waiting(keeper, false);
         return false;
     }
-    atomic_store(&board->is_on_data_disk, is_on_data_disk(board));
     int rc = poll_ownership(keeper, takes_ownership);
+    /* A mount point without its disk says nothing of where the backups are. */
+    atomic_store(&board->is_on_data_disk, rc != ERR_NOT_FOUND && is_on_data_disk(board));
     if (rc == 0 && board->is_shared) {
         rc = poll_lease(keeper);
     }
@@ -361,12 +362,19 @@ void keeper_list(struct keeper *keeper, bool is_urgent)
         return;
     }
     const size_t history_count = inventory->summary.history_count;
+    const bool was_gone = inventory->is_gone && inventory->lost_id[0] != '\0';
     keeper->listed_ns = keeper->polls.last_ns;
     keeper_set_waiting(keeper, true);
     /* A catalog that cannot be read fails the next backup, which reports why. */
     (void)inventory_read(inventory, keeper->notes, keeper->memory.success.id,
                          keeper->ownership.state == OWNERSHIP_DENIED);
     keeper_set_waiting(keeper, false);
+    if (!was_gone && inventory->is_gone && inventory->lost_id[0] != '\0') {
+        log_warn("backups",
+                 "the last backup has vanished, and earlier ones may have too: let nothing else "
+                 "delete in the destination, such as a lifecycle rule",
+                 LOG_STR("event", "backup_vanished"), LOG_STR("id", inventory->lost_id));
+    }
     if (history_count < 2 && inventory->summary.history_count >= 2) {
         log_warn("backups",
                  "this cluster and a copy of it have both written backups: see raftogramctl status",

@@ -132,6 +132,7 @@ test('prune -before removes a backup with a date in the future, or fails', async
   setClock(node, YEAR_MS);
   await take(cluster, node);
   assert.match((await offline(node, pruneArgs(series), { code: 1 })).stderr, /date in the future/);
+  assert.match((await offline(node, ['list'])).stdout, /date in the future/);
   setClock(node, 0);
   await cluster.client(node).send({ channelId: 'a', kind: 'DELETE', targetSequence: sequence });
   await take(cluster, node);

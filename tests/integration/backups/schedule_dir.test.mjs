@@ -102,8 +102,8 @@ test('an emptied folder counts as an unmounted disk, until that is back or backu
   await assert.rejects(change(cluster, node), /not mounted.*backup own/);
   await cluster.kill(0);
   await start(cluster);
-  await untilStatus('the error', cluster, node, ({ error }) => /not mounted/.test(error));
-  assert.deepEqual(readdirSync(node.backups), []);
+  const { isOnDataDisk } = await untilStatus('the error', cluster, node, ({ error }) => /not mounted/.test(error));
+  assert.deepEqual([readdirSync(node.backups), isOnDataDisk], [[], false]);
 
   renameSync(disk, node.backups);
   await untilStatus('the disk', cluster, node, ({ error, lastBackupId }) => !error && lastBackupId === first);

@@ -69,6 +69,13 @@ test('a last backup that has left the catalog is replaced at once', async (t) =>
   for (const path of objectsOf(node, new RegExp(`catalog/v1-${lost}`))) rmSync(path);
   const { lastBackupId } = await untilStatus('a backup', cluster, node, (status) => status.lastBackupId !== lost && !status.error);
   assert.equal((await offlineJson(node, ['fetch', lastBackupId, join(cluster.dir, 'fetched')])).messageCount, '1');
+  assert.equal((await node.process.event('backup_vanished')).id, lost);
+
+  await cluster.kill(0);
+  for (const [pattern, code] of [[`${lastBackupId}-done`, 0], ['-done', 1]]) {
+    for (const path of objectsOf(node, new RegExp(pattern))) rmSync(path);
+    assert.match((await offline(node, ['fetch', 'latest', join(cluster.dir, 'fetched')], { code })).stderr, /empty files/);
+  }
 });
 
 async function createWithBucket(t, size, keys) {
