@@ -47,7 +47,7 @@ export function backupHealthOf(backups, now) {
   const { error, isRunning, isOnDataDisk, isUnowned, damagedCount = 0, histories = [] } = backups;
   const lastMs = Number(backups.lastSuccessUnixMs);
   const none = damagedCount > 0 ? 'There is no intact backup.' : 'There is no backup yet.';
-  const last = lastMs > 0 ? `The last ${damagedCount > 0 ? '' : 'good '}backup was ${span(now - lastMs)} ago.` : none;
+  const last = lastMs > 0 ? `The last ${damagedCount > 0 ? 'intact' : 'good'} backup was ${span(now - lastMs)} ago.` : none;
   const next = isRunning ? 'One is running now.' : `They run every ${span(Number(backups.everyMs))}.`;
   const hosts = [...new Set(histories.map(({ host }) => host || 'an unknown server'))].sort().join(', ');
   const problems = [

@@ -29,7 +29,7 @@ test('the words give the verification and the encryption, and damage or a second
   const damaged = of({ damagedCount: 2, isOnDataDisk: true });
   assert.equal(damaged.sign, 'Backups damaged');
   assert.match(damaged.warnings[0], /^2 backups are damaged/);
-  assert.doesNotMatch(damaged.text, /good/);
+  assert.match(damaged.text, /last intact backup/);
   assert.match(of({ damagedCount: 2, lastSuccessUnixMs: '0' }).text, /no intact backup/);
   const copied = of({ histories: [{ host: 'chat1' }, { host: '' }] });
   assert.equal(copied.sign, 'Backups conflict');
