@@ -39,6 +39,7 @@ export function backupsSection(admin) {
     setText(verification, health.verification);
     setText(place, health.destination);
     backUp.hidden = !health.destination || !admin.allows('backup');
+    warnings.classList.toggle('is-urgent', health.sign !== '');
     // A screen reader would announce the warnings again at every poll.
     if (shown === health.warnings.join()) return;
     shown = health.warnings.join();

@@ -58,13 +58,13 @@ test('an admin takes a backup, and sees a failure also in the sidebar', async (t
   await see('#backups-destination', `folder “${dir}”`);
   await see('#backups-verification', 'complete verification');
   await see('#backups-summary', /The last good backup was \d+ s ago/);
-  await see('#backups-warnings', 'same disk');
+  await see('#backups-warnings:not(.is-urgent)', 'same disk');
 
   renameSync(dir, `${dir}.away`);
   writeFileSync(dir, '');
   await backUp();
   await see('#backup-form', 'The backup has failed.');
-  await see('#backups-warnings', /Backups are failing.*backups/);
+  await see('#backups-warnings.is-urgent', /Backups are failing.*backups/);
   assert.equal(await page.textContent('#cluster-sign'), 'Backups failing');
   assert.deepEqual(await findings(page, '#admin-dialog'), []);
   assertNoComplaints(page);
