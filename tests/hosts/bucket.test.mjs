@@ -58,14 +58,14 @@ network.step('restore.md: the team comes back on a new host', async () => {
 
 network.step('without the old series, erased data leaves the bucket with the earlier backups', async () => {
   const folderOf = ({ key }) => key.split('/')[0];
-  assert.equal(new Set((await store.list()).filter(({ key }) => dirname(key) !== '.').map(folderOf)).size, 2);
+  const folders = async () => [...new Set((await store.list()).filter(({ key }) => dirname(key) !== '.').map(folderOf))];
   const { series } = await shell.json('raftogramctl backup series');
-  assert.ok((await store.list()).some((object) => folderOf(object) === series));
-  // The page uses the AWS CLI for this, which is larger than all the rest of a host.
-  for (const object of await store.list()) if (folderOf(object) !== series) await store.delete(object.key);
+  const old = (await folders()).find((folder) => folder !== series);
+  const onNode = host.login();
+  await onNode.type(recipe('operate/restore', 'Deleting the old backups')[0].with('OLD_ID', old));
+  assert.deepEqual(await folders(), [series]);
 
   await shell.type('raftogramctl channel delete general');
-  const onNode = host.login();
   await onNode.type('raftogramctl login alice -addr chat.example.com:9000 -ca system', { input: PASSWORD });
   assert.match(await onNode.type(backup('Erased data')[0]), /^removed [1-9]\d*, kept 1,/m);
   assert.ok((await store.list()).reduce((sum, { size }) => sum + size, 0) < PLAN.length);
