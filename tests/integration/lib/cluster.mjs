@@ -4,12 +4,17 @@ import { createWriteStream, existsSync, mkdtempSync, readFileSync, readdirSync, 
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setFlagsFromString } from 'node:v8';
 import { noteEnd } from './faults.mjs';
 import { events } from './log.mjs';
 import { BUILD, DAEMON, ROOT } from './paths.mjs';
 import { SteadyClient } from './steady.mjs';
 
 export { BUILD, DAEMON, ROOT };
+
+// A test file ends before most optimized code pays off, so V8 optimizes only what is very hot. On the command line,
+// these flags would void the code cache of Node's own modules.
+for (const flag of ['--interrupt-budget=3000000', '--no-wasm-tier-up', '--no-wasm-dynamic-tiering']) setFlagsFromString(flag);
 
 export const delay = (ms) => new Promise((done) => setTimeout(done, ms));
 

@@ -1,19 +1,32 @@
 // A stock gRPC client (grpc-js) for the services in proto/.
 import assert from 'node:assert/strict';
 import grpc from '@grpc/grpc-js';
-import loader from '@grpc/proto-loader';
 import { join } from 'node:path';
 import protobuf from 'protobufjs';
 import { ROOT } from './paths.mjs';
 
 const protoDir = join(ROOT, 'proto');
-// In one go, because the files import each other and every test file loads them.
-const PROTO_FILES = [...['messaging', 'cluster', 'accounts', 'hooks', 'push', 'import'].map((name) => `raftogram/v1/${name}.proto`),
-  'phalanx/kv.proto', 'grpc/health/v1/health.proto'];
-const packages = grpc.loadPackageDefinition(loader.loadSync(PROTO_FILES, {
-  includeDirs: [protoDir, '/usr/include'], keepCase: false, longs: String, enums: String, defaults: true, arrays: true,
-}));
-const api = packages.raftogram.v1;
+const root = new protobuf.Root();
+root.resolvePath = (origin, target) => (target.startsWith('google/protobuf') ? join('/usr/include', target) : join(protoDir, target));
+root.loadSync([...['messaging', 'cluster', 'accounts', 'hooks', 'push', 'import'].map((name) => `raftogram/v1/${name}.proto`),
+  'phalanx/kv.proto', 'grpc/health/v1/health.proto', 'google/rpc/status.proto', 'google/rpc/error_details.proto']).resolveAll();
+
+// As @grpc/proto-loader does, but without the descriptors, which no caller reads and each test file would pay for.
+function stubOf(name) {
+  const methods = root.lookupService(name).methodsArray.map((method) => {
+    const { resolvedRequestType: Request, resolvedResponseType: Response } = method;
+    return [method.name, {
+      path: `/${name}/${method.name}`,
+      requestStream: Boolean(method.requestStream),
+      responseStream: Boolean(method.responseStream),
+      requestSerialize: (request) => Request.encode(Request.fromObject(request)).finish(),
+      responseDeserialize: (bytes) => Response.toObject(Response.decode(bytes), { longs: String, enums: String, defaults: true, arrays: true }),
+    }];
+  });
+  return grpc.makeGenericClientConstructor(Object.fromEntries(methods), name);
+}
+const STUBS = ['raftogram.v1.Messenger', 'raftogram.v1.Cluster', 'phalanx.KV', 'grpc.health.v1.Health', 'raftogram.v1.Accounts',
+  'raftogram.v1.Hooks', 'raftogram.v1.Push', 'raftogram.v1.Import'].map(stubOf);
 export { grpc };
 
 // The retention of a channel that keeps all.
@@ -38,8 +51,7 @@ export class Client {
   constructor(address, credentials = grpc.credentials.createInsecure(), { metadata = {} } = {}) {
     this.address = address;
     this.metadata = metadata;
-    this.stubs = [api.Messenger, api.Cluster, packages.phalanx.KV, packages.grpc.health.v1.Health, api.Accounts, api.Hooks,
-      api.Push, api.Import].map((Service) => new Service(address, credentials, channelOptions));
+    this.stubs = STUBS.map((Service) => new Service(address, credentials, channelOptions));
     [this.messenger, this.cluster, this.kv, this.health, this.accounts, this.hooks, this.push] = this.stubs;
   }
 
@@ -146,9 +158,6 @@ export class Subscription {
 }
 
 // The reasons and details of an error, from grpc-status-details-bin.
-const root = new protobuf.Root();
-root.resolvePath = (origin, target) => (target.startsWith('google/protobuf') ? join('/usr/include', target) : join(protoDir, target));
-root.loadSync(['google/rpc/status.proto', 'google/rpc/error_details.proto', 'raftogram/v1/messaging.proto']);
 const types = {
   'type.googleapis.com/google.rpc.ErrorInfo': root.lookupType('google.rpc.ErrorInfo'),
   'type.googleapis.com/raftogram.v1.NotLeader': root.lookupType('raftogram.v1.NotLeader'),
