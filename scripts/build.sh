@@ -43,13 +43,16 @@ formatted_files() {
 
 # do_format [--check] [FILE...]: with the version of `setup`, so that all releases of Debian format alike.
 do_format() {
-    local program=$TOOLS/python/bin/clang-format options=(-i) files
+    local program=$TOOLS/python/bin/clang-format options=(-i) file files
     [[ -x $program ]] || program=clang-format
     if [[ ${1:-} == --check ]]; then
         options=(--dry-run -Werror)
         shift
     fi
     files=("$@")
+    for file in "$@"; do
+        [[ $file == *.[ch] ]] || fail "format: $file is not a C file, and clang-format would garble it"
+    done
     (($# > 0)) || mapfile -t files < <(formatted_files)
     "$program" "${options[@]}" "${files[@]}"
 }
