@@ -87,6 +87,18 @@ static int print_result(const char *path, struct fetch_losses *losses, bool is_j
     return code;
 }
 
+static void explain_unlisted(const struct series_session *session, const char *id)
+{
+    for (size_t i = 0; i < session->count; i++) {
+        const struct backups_entry *entry = &session->entries[i];
+        if (entry->is_unlisted && strcmp(entry->id, id) == 0) {
+            complain("backup %s is not listed, since empty files in catalog/ are missing; using "
+                     "its index, which is intact%s",
+                     id, entry->unix_ms == 0 ? "; its date is unknown" : "");
+        }
+    }
+}
+
 static int fetch(struct series_session *session)
 {
     const struct arguments *arguments = session->arguments;
@@ -101,6 +113,7 @@ static int fetch(struct series_session *session)
         fetching.id = fetching.latest;
         series_explain_latest(session, latest);
     }
+    explain_unlisted(session, fetching.id);
     int code = arguments_expand_path(arguments->operands[2], path);
     if (code == 0) {
         memcpy(fetching.folder, path, strlen(path) + 1);

@@ -231,7 +231,7 @@ void series_explain_latest(const struct series_session *session, const struct ba
     }
     if (latest->has_unlisted_index) {
         complain("a later backup has an index but is not listed: it is unfinished, or has lost "
-                 "its empty files in catalog/");
+                 "its empty files in catalog/; fetch -skip-damaged takes it if that is intact");
     }
     if (latest->is_foreign && !is_explained) {
         complain("%s was taken by a node whose data_dir was copied or moved; if that was a "
@@ -305,6 +305,9 @@ static int open_session(struct series_session *session)
         complain("%s: %s", path, error);
         return EXIT_REFUSED;
     }
+    if ((arguments->options & OPTION(SKIP_DAMAGED)) != 0) {
+        backups_accept_unlisted(session->backups);
+    }
     return choose_cluster(session, arguments->cluster_id != NULL ? id : NULL);
 }
 
@@ -336,9 +339,9 @@ int series_refuse_empty(const struct series_session *session)
              is_dir ? "" : "/", is_dir ? "" : config->s3.prefix,
              series_is_dir_relative(session)
                  ? ", which starts at the working directory; run this where the node runs"
-             : session->has_cluster
-                 ? "; if this is a copy, it needs the empty files in catalog/ too"
-                 : "");
+             : session->has_cluster ? "; if the empty files in catalog/ are lost, fetch "
+                                      "-skip-damaged uses the intact indexes"
+                                    : "");
     return EXIT_REFUSED;
 }
 

@@ -60,6 +60,8 @@ int backups_list_series(struct backups *backups, struct backups_series **out, si
  * another key can only be listed and removed. With a key, an unencrypted one can also be pruned.
  * All else fails with ERR_ACCESS. */
 void backups_select(struct backups *backups, const uint8_t series_id[CLUSTER_ID_BYTES]);
+/* From now on, lists and fetches also take a run with an intact index for a backup. */
+void backups_accept_unlisted(struct backups *backups);
 
 struct backups_entry {
     char id[BACKUPS_ID_BYTES];
@@ -71,6 +73,7 @@ struct backups_entry {
     /* The rest is set only in lists. */
     bool is_unrepaired; /* it is damaged, and backups_repair() could not change that */
     bool is_encrypted;
+    bool is_unlisted;        /* see backups_accept_unlisted(). Without a key, its date may be 0. */
     bool has_leftovers;      /* of a run after the newest backup, which only a later one frees */
     bool has_unlisted_index; /* such a run has written its index */
     uint64_t history;        /* the same for backups that continue each other */

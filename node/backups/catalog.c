@@ -87,6 +87,7 @@ struct backups_entry run_describe(const struct run *run)
                                   .is_unrepaired =
                                       run->has[RUN_DAMAGED] && run->has[RUN_UNREPAIRED],
                                   .is_encrypted = run->is_encrypted,
+                                  .is_unlisted = run->is_unlisted,
                                   .history = run->history,
                                   .is_head = run->is_head};
     run_write_id(run->id, entry.id);
@@ -248,7 +249,7 @@ static void merge_parts(struct catalog *catalog)
     catalog->count = (size_t)(run - catalog->runs) + 1;
 }
 
-static void find_histories(struct catalog *catalog)
+void catalog_find_histories(struct catalog *catalog)
 {
     struct run *runs = catalog->runs;
     catalog->epoch = 0;
@@ -280,7 +281,7 @@ int catalog_read(struct backups *backups, struct catalog *catalog)
         }
         if (i > 0 && reading.digest == before) {
             merge_parts(catalog);
-            find_histories(catalog);
+            catalog_find_histories(catalog);
             return 0;
         }
         before = reading.digest;
@@ -318,7 +319,8 @@ int run_find_unlisted(struct backups *backups, const struct run *run, bool *is_u
     struct catalog now = {0};
     const int rc = catalog_read(backups, &now);
     const struct run *found = rc == 0 ? catalog_find(&now, run->id) : NULL;
-    *is_unlisted = found == NULL || !run_is_backup(found);
+    *is_unlisted =
+        found == NULL || !(run->is_unlisted ? found->has[RUN_INDEX] : run_is_backup(found));
     catalog_finish(&now);
     return rc;
 }

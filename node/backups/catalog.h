@@ -34,6 +34,7 @@ struct run {
     uint64_t is_foreign;
     uint64_t history; /* its label, or 0 if that is void */
     bool is_head;     /* the newest backup of that history */
+    bool is_unlisted; /* `has` only pretends its claim and RUN_DONE: see index_read_catalog() */
 };
 
 struct catalog {
@@ -69,6 +70,8 @@ int run_unmark(struct backups *backups, const struct run *run, enum run_part par
 
 /* Replaces `catalog`, which may be zeroed, by a state that the destination has had. */
 int catalog_read(struct backups *backups, struct catalog *catalog);
+/* Repeats the last step of that, after a change of the runs. */
+void catalog_find_histories(struct catalog *catalog);
 void catalog_finish(struct catalog *catalog);
 /* Both return NULL if there is none. */
 const struct run *catalog_find(const struct catalog *catalog, uint64_t id);

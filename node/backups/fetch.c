@@ -229,7 +229,7 @@ static int find_backup(struct fetch *fetch, const char *id, struct run *out)
     struct backups *backups = fetch->backups;
     struct catalog catalog = {0};
     uint64_t wanted = 0;
-    int rc = catalog_read(backups, &catalog);
+    int rc = index_read_catalog(backups, &catalog);
     const bool is_id = strlen(id) == BACKUPS_ID_BYTES - 1 && run_read_id(id, &wanted);
     const struct run *run = rc == 0 && is_id ? catalog_find(&catalog, wanted) : NULL;
     if (run != NULL && run_is_backup(run)) {

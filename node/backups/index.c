@@ -112,10 +112,10 @@ int index_decode(struct bytes data, struct index *out)
     return rc == 0 ? take_chunks(&reader, out) : rc;
 }
 
-int index_read(struct backups *backups, const struct run *run, struct index *out)
+static int read_with_date(struct backups *backups, struct run *run, struct index *out)
 {
     struct buf data = {0};
-    int rc = part_read(backups, run, RUN_INDEX, &data);
+    int rc = part_read_with_date(backups, run, RUN_INDEX, &data);
     rc = rc == 0 ? index_decode(buf_bytes(&data), out) : rc;
     buf_finish(&data);
     if (rc == ERR_VERSION) {
@@ -124,6 +124,45 @@ int index_read(struct backups *backups, const struct run *run, struct index *out
                            run_describe(run).id);
     }
     return rc == 0 && out->run != run->id ? ERR_CORRUPT : rc;
+}
+
+int index_read(struct backups *backups, const struct run *run, struct index *out)
+{
+    struct run copy = *run;
+    return read_with_date(backups, &copy, out);
+}
+
+/* An index is written after all its chunks, so an intact one describes a whole backup. */
+static int recover_run(struct backups *backups, struct run *run)
+{
+    struct run found = *run;
+    struct index index = {0};
+    const int rc = read_with_date(backups, &found, &index);
+    if (rc == 0) {
+        found.log_index = index.head.meta.applied_index;
+        found.has[RUN_CLAIM] = found.has[RUN_DONE] = found.is_unlisted = true;
+        *run = found;
+    }
+    index_finish(&index);
+    return rc == ERR_CORRUPT ? 0 : rc;
+}
+
+int index_read_catalog(struct backups *backups, struct catalog *catalog)
+{
+    int rc = catalog_read(backups, catalog);
+    if (rc != 0 || !backups->accepts_unlisted) {
+        return rc;
+    }
+    for (size_t i = 0; i < catalog->count && rc == 0; i++) {
+        struct run *run = &catalog->runs[i];
+        const bool is_readable = !run->is_encrypted || backups->key != NULL;
+        const bool has_history = run->has[RUN_ORIGIN] || catalog->history_count < 2;
+        if (!run_is_backup(run) && run->has[RUN_INDEX] && is_readable && has_history) {
+            rc = recover_run(backups, run);
+        }
+    }
+    catalog_find_histories(catalog);
+    return rc;
 }
 
 void index_finish(struct index *index)

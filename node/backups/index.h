@@ -20,6 +20,8 @@ void index_encode(const struct index *index, struct buf *out);
 int index_decode(struct bytes data, struct index *out);
 /* The same from the destination. A missing index is ERR_CORRUPT, which sets no error line. */
 int index_read(struct backups *backups, const struct run *run, struct index *out);
+/* As catalog_read(), but follows backups_accept_unlisted(). */
+int index_read_catalog(struct backups *backups, struct catalog *catalog);
 void index_finish(struct index *index);
 
 #endif

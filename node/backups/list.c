@@ -55,7 +55,7 @@ static int list(struct backups *backups, enum origins origins, struct backups_en
     struct catalog catalog = {0};
     struct backups_entry *entries = NULL;
     size_t found = 0;
-    int rc = catalog_read(backups, &catalog);
+    int rc = index_read_catalog(backups, &catalog);
     if (rc == 0) {
         entries = calloc(catalog.count + 1, sizeof(*entries));
         rc =

@@ -6,6 +6,9 @@
 
 #include <openssl/crypto.h>
 
+/* With a key, these numbers of the name of RUN_DONE precede the digest, which covers that name. */
+#define DONE_BYTES (3 * sizeof(uint64_t))
+
 static void digest_part(const struct backups *backups, const struct run *run, enum run_part part,
                         struct bytes contents, uint8_t out[KEY_DIGEST_BYTES])
 {
@@ -40,6 +43,11 @@ int part_seal(const struct backups *backups, const struct run *run, enum run_par
               struct buf *data)
 {
     uint8_t digest[KEY_DIGEST_BYTES];
+    if (backups->key != NULL) {
+        buf_append_u64(data, run->unix_ms);
+        buf_append_u64(data, run->log_index);
+        buf_append_u64(data, run->is_foreign);
+    }
     digest_part(backups, run, part, buf_bytes(data), digest);
     buf_append(data, digest, sizeof(digest));
     return buf_failed(data) ? ERR_NOMEM : key_encrypt(backups->key, data);
@@ -57,25 +65,32 @@ int part_write(struct backups *backups, struct run *run, enum run_part part, str
     return rc;
 }
 
-static int open_part(const struct backups *backups, const struct run *run, enum run_part part,
+static int open_part(const struct backups *backups, struct run *run, enum run_part part,
                      struct buf *data)
 {
     uint8_t digest[KEY_DIGEST_BYTES];
+    const size_t done_bytes = backups->key != NULL ? DONE_BYTES : 0;
     const int rc = key_decrypt(backups->key, data);
-    if (rc != 0 || data->size < sizeof(digest)) {
+    if (rc != 0 || data->size < done_bytes + sizeof(digest)) {
         return rc != 0 ? rc : ERR_CORRUPT;
     }
     const size_t size = data->size - sizeof(digest);
+    if (done_bytes > 0 && !run->has[RUN_DONE]) {
+        const uint8_t *done = data->data + size - done_bytes;
+        run->unix_ms = load_u64(done);
+        run->log_index = load_u64(done + sizeof(uint64_t));
+        run->is_foreign = load_u64(done + 2 * sizeof(uint64_t));
+    }
     digest_part(backups, run, part, (struct bytes){data->data, size}, digest);
     if (CRYPTO_memcmp(digest, data->data + size, sizeof(digest)) != 0) {
         return ERR_CORRUPT;
     }
-    buf_cut(data, size);
+    buf_cut(data, size - done_bytes);
     return 0;
 }
 
-int part_read_twin(struct backups *backups, const struct run *run, enum run_part part, size_t twin,
-                   struct buf *out)
+static int read_twin(struct backups *backups, struct run *run, enum run_part part, size_t twin,
+                     struct buf *out)
 {
     int rc = check_key(backups, run);
     if (rc != 0) {
@@ -94,8 +109,22 @@ int part_read_twin(struct backups *backups, const struct run *run, enum run_part
     return open_part(backups, run, part, out);
 }
 
+int part_read_twin(struct backups *backups, const struct run *run, enum run_part part, size_t twin,
+                   struct buf *out)
+{
+    struct run copy = *run;
+    return read_twin(backups, &copy, part, twin, out);
+}
+
+int part_read_with_date(struct backups *backups, struct run *run, enum run_part part,
+                        struct buf *out)
+{
+    const int rc = read_twin(backups, run, part, 0, out);
+    return rc == ERR_CORRUPT ? read_twin(backups, run, part, 1, out) : rc;
+}
+
 int part_read(struct backups *backups, const struct run *run, enum run_part part, struct buf *out)
 {
-    const int rc = part_read_twin(backups, run, part, 0, out);
-    return rc == ERR_CORRUPT ? part_read_twin(backups, run, part, 1, out) : rc;
+    struct run copy = *run;
+    return part_read_with_date(backups, &copy, part, out);
 }

@@ -20,6 +20,9 @@ int part_read_twin(struct backups *backups, const struct run *run, enum run_part
                    struct buf *out);
 /* The same from whichever twin is intact. */
 int part_read(struct backups *backups, const struct run *run, enum run_part part, struct buf *out);
+/* The same. With a key, a run without RUN_DONE also gets its fields, which count on success. */
+int part_read_with_date(struct backups *backups, struct run *run, enum run_part part,
+                        struct buf *out);
 
 /* Decodes a field. Leaves `out` alone on failure, which the reader keeps. */
 static inline void part_take(struct bytes_reader *reader, void *out, size_t size)

@@ -29,6 +29,11 @@ static void find_horizon(struct prune *prune)
         const struct run *run = &prune->catalog.runs[i];
         prune->result.is_deferred |=
             run->id > prune->horizon && run->has[RUN_CLAIM] && run->base != prune->horizon;
+        /* A series that has lost its empty files still has the only backups. */
+        if (newest == NULL && run->has[RUN_INDEX] && !run->has[RUN_CLAIM]) {
+            prune->horizon = 0;
+            prune->result.is_deferred = true;
+        }
     }
 }
 

@@ -88,6 +88,11 @@ void backups_select(struct backups *backups, const uint8_t series_id[CLUSTER_ID_
     cluster_id_to_hex(series_id, backups->cluster);
 }
 
+void backups_accept_unlisted(struct backups *backups)
+{
+    backups->accepts_unlisted = true;
+}
+
 void series_begin(struct backups *backups)
 {
     backups->errand = (struct errand){.watch = backups->errand.watch};

@@ -13,6 +13,7 @@ struct backups {
     bool has_own_key;
     struct series_key own_key;
     bool accepts_unencrypted; /* despite `own_key`: the running function restores nothing */
+    bool accepts_unlisted;
 };
 
 /* Every public function runs between these two. The second returns `rc`, and sees to it that an

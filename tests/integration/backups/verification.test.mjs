@@ -2,7 +2,7 @@
 // Long: it waits for schedules.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { attach } from '../lib/attachments.mjs';
@@ -10,6 +10,8 @@ import { Cluster, until } from '../lib/cluster.mjs';
 import { metric } from '../lib/prometheus.mjs';
 import { MockS3, refuse } from '../lib/s3.mjs';
 import { bucketOf, change, create, listed, objectsOf, offline, offlineJson, restartWith, section, statusOf, statusText, take, untilStatus } from '../lib/schedules.mjs';
+
+const KEY = `AGE-SECRET-KEY-1${'GFPYYSJZ'.repeat(6)}GFPQ4EGAEX`;
 
 const flipped = (bytes, at = bytes.length >> 1) => bytes.map((byte, i) => (i === at ? byte ^ 1 : byte));
 const flip = (path, at) => writeFileSync(path, flipped(readFileSync(path), at));
@@ -78,6 +80,37 @@ test('a last backup that has left the catalog is replaced at once', async (t) =>
   }
 });
 
+for (const hasKey of [false, true]) {
+  test(`-skip-damaged fetches a backup whose empty files are lost, ${hasKey ? 'with' : 'without'} a key`, async (t) => {
+    const keys = {};
+    const prepare = (node) => {
+      if (hasKey) writeFileSync(keys.key_file = `${node.backups}.key`, KEY, { mode: 0o600 });
+    };
+    const [cluster, node] = await create(t, keys, { prepare });
+    const [first, last, file] = [await change(cluster, node), await change(cluster, node), join(cluster.dir, 'fetched')];
+    await cluster.kill(0);
+    const { takenUnixMs } = await offlineJson(node, ['fetch', last, file]);
+    async function rescue(id) {
+      const { stdout, stderr } = await offline(node, ['fetch', id, file, '-skip-damaged', '-o', 'json']);
+      return { ...JSON.parse(stdout), stderr };
+    }
+    for (const path of objectsOf(node, new RegExp(`${last}-done`))) rmSync(path);
+    assert.equal((await rescue('latest')).messageCount, '2');
+    for (const path of objectsOf(node, /-claim|-done/)) rmSync(path);
+    assert.match((await offline(node, ['fetch', 'latest', file], { code: 1 })).stderr, /-skip-damaged/);
+    const rescued = await rescue('latest');
+    assert.deepEqual([rescued.messageCount, rescued.takenUnixMs], ['2', hasKey ? takenUnixMs : '0']);
+    assert.match(rescued.stderr, new RegExp(`${last} is not listed`));
+    assert.equal((await rescue(first)).messageCount, '1');
+
+    // An index counts neither under another run's name, nor if it is damaged.
+    for (const path of objectsOf(node, new RegExp(`${last}-index`))) renameSync(path, path.replace(last, '00000099-00000001'));
+    assert.equal((await rescue('latest')).messageCount, '1');
+    for (const path of objectsOf(node, /-index/)) flip(path);
+    await offline(node, ['fetch', 'latest', file, '-skip-damaged'], { code: 1 });
+  });
+}
+
 async function createWithBucket(t, size, keys) {
   const store = await MockS3.start();
   store.markers = store.objects; // so that it lists them
@@ -110,7 +143,7 @@ for (const hasKey of [false, true]) {
     const store = await MockS3.start();
     store.markers = store.objects; // so that it lists them
     const keys = { s3: bucketOf(store, 'backups/'), ...(hasKey && { key_file: join(store.dir, 'key') }) };
-    if (hasKey) writeFileSync(keys.key_file, `AGE-SECRET-KEY-1${'GFPYYSJZ'.repeat(6)}GFPQ4EGAEX`, { mode: 0o600 });
+    if (hasKey) writeFileSync(keys.key_file, KEY, { mode: 0o600 });
     const cluster = await Cluster.start({ size: 1, extra: `${section(keys)}\n${store.section({ prefix: 'files/' })}` });
     t.after(() => cluster.destroy().finally(() => store.destroy()));
     const [node] = cluster.nodes;

@@ -50,6 +50,26 @@ static void harm(const char *path, enum harm kind)
     }
 }
 
+static void delete_all(const char *pattern)
+{
+    glob_t found = find(pattern);
+    assert_true(found.gl_pathc > 0);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        harm(found.gl_pathv[i], HARM_DELETE);
+    }
+    globfree(&found);
+}
+
+static void test_a_pruning_spares_a_series_that_has_lost_its_empty_files(void **state)
+{
+    (void)take(bench.other, start(2, 2, 20, false));
+    delete_all("catalog/*-claim*");
+    delete_all("catalog/*-done*");
+    const uint64_t bytes = stored_bytes();
+    assert_true(prune(bench.other).is_deferred);
+    assert_int_equal(stored_bytes(), bytes);
+}
+
 static void test_any_harm_to_any_object_is_repaired(void **state)
 {
     struct node *node = start(2, 2, 20, false);
@@ -345,6 +365,7 @@ int main(void)
         ENCRYPTED(test_a_backup_that_the_live_data_cannot_repair_stays_marked),
         TEST(test_a_chunk_is_rewritten_from_its_copy_under_another_name),
         LOCKED(test_an_unreadable_entry_is_one_damaged_object),
+        LOCKED(test_a_pruning_spares_a_series_that_has_lost_its_empty_files),
         TEST(test_an_error_of_one_transfer_marks_nothing),
         TEST(test_the_slices_read_each_chunk_once),
         ENCRYPTED(test_the_digest_with_a_key_is_hmac),
