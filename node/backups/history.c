@@ -26,7 +26,7 @@ static void origin_encode(const struct origin *origin, struct buf *out)
 int origin_decode(struct bytes data, struct origin *out)
 {
     struct bytes_reader reader = bytes_reader_of(data);
-    struct origin origin = {0};
+    struct origin origin = {.is_known = true};
     part_take(&reader, &origin.parent, sizeof(origin.parent));
     part_take(&reader, &origin.node, sizeof(origin.node));
     part_take(&reader, &origin.tag, sizeof(origin.tag));
@@ -152,6 +152,7 @@ int history_write_origin(struct backups *backups, const struct backups_source *s
 
 struct choice {
     struct backups *backups;
+    const struct catalog *catalog;
     const struct backups_author *author;
     const struct store_ops *ops;
     struct store_read *read;
@@ -201,27 +202,44 @@ static bool is_of_namesake(const struct choice *choice, const struct run *head,
     const struct backups_author *author = choice->author;
     const bool is_later = choice->last_id != 0 && head->id > choice->last_id &&
                           (choice->last != NULL || head->log_index > author->last_index);
-    return author->is_only_voter && origin->node == author->node && is_later &&
-           origin->tag != author->tag;
+    return author->is_only_voter && is_later &&
+           (!origin->is_known || (origin->node == author->node && origin->tag != author->tag));
 }
 
-static int check_head(const struct choice *choice, const struct run *head, enum fit *out)
+static int check_backup(const struct choice *choice, const struct run *head,
+                        const struct origin *origin, enum fit *out)
 {
-    struct origin origin;
-    int rc = origin_read(choice->backups, head, &origin);
-    if (rc != 0) {
-        return rc;
-    }
     if (head->log_index > choice->index) {
-        const bool is_namesake = origin.node != 0 && origin.node == choice->author->node;
+        const bool is_namesake = origin->node != 0 && origin->node == choice->author->node;
         const bool is_recent = head->id > run_id_of(choice->author->seen_id);
         *out = is_recent && !is_namesake ? FIT_TOO_RECENT : FIT_NONE;
         return 0;
     }
-    *out = is_of_namesake(choice, head, &origin) ? FIT_NONE : FIT_WITNESSED;
-    for (size_t i = 0; i < origin.witness_count && *out != FIT_NONE && rc == 0; i++) {
+    int rc = 0;
+    *out = is_of_namesake(choice, head, origin) ? FIT_NONE : FIT_WITNESSED;
+    for (size_t i = 0; i < origin->witness_count && *out != FIT_NONE && rc == 0; i++) {
         enum fit fit;
-        rc = check_witness(choice, head, &origin.witnesses[i], &fit);
+        rc = check_witness(choice, head, &origin->witnesses[i], &fit);
+        *out = fit < *out ? fit : *out;
+    }
+    return rc;
+}
+
+/* A head that has lost its origin has no witnesses, and may have come from another history. So the
+ * store must also have grown from the last backup of this one that has an origin. */
+static int check_head(const struct choice *choice, const struct run *head, enum fit *out)
+{
+    struct origin origin;
+    int rc = origin_read(choice->backups, head, &origin);
+    rc = rc == 0 ? check_backup(choice, head, &origin, out) : rc;
+    for (size_t i = (size_t)(head - choice->catalog->runs);
+         rc == 0 && !origin.is_known && i-- > 0;) {
+        const struct run *run = &choice->catalog->runs[i];
+        enum fit fit = FIT_WITNESSED;
+        if (run_is_backup(run) && run->history == head->history) {
+            rc = origin_read(choice->backups, run, &origin);
+            rc = rc == 0 && origin.is_known ? check_backup(choice, run, &origin, &fit) : rc;
+        }
         *out = fit < *out ? fit : *out;
     }
     return rc;
@@ -229,9 +247,9 @@ static int check_head(const struct choice *choice, const struct run *head, enum 
 
 /* A copy that nobody has written to contradicts nothing, so several heads may fit. The node's last
  * backup tells them apart, unless it is from before its cluster began another history. */
-static int find_head(const struct choice *choice, const struct catalog *catalog,
-                     const struct run **out)
+static int find_head(const struct choice *choice, const struct run **out)
 {
+    const struct catalog *catalog = choice->catalog;
     bool is_too_early = false;
     for (size_t i = 0; i < catalog->count; i++) {
         const struct run *head = &catalog->runs[i];
@@ -266,6 +284,7 @@ int history_choose(struct backups *backups, const struct catalog *catalog,
     const struct run *last = catalog_find(catalog, last_id);
     const struct choice choice = {
         .backups = backups,
+        .catalog = catalog,
         .author = &source->author,
         .ops = source->store->ops,
         .read = read,
@@ -274,7 +293,7 @@ int history_choose(struct backups *backups, const struct catalog *catalog,
         .last = last != NULL && run_is_backup(last) ? last : NULL,
     };
     const struct run *head = NULL;
-    rc = find_head(&choice, catalog, &head);
+    rc = find_head(&choice, &head);
     if (rc != 0) {
         return rc;
     }

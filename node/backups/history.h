@@ -17,6 +17,7 @@ struct witness {
 };
 
 struct origin {
+    bool is_known;   /* it was read */
     uint64_t parent; /* 0: none */
     uint64_t node;   /* these three: of its author */
     uint64_t tag;

@@ -100,6 +100,9 @@ void keep_choose(const struct catalog *catalog, const struct backups_keep *keep,
     static const struct backups_keep keep_all = {.last = UINT64_MAX};
     for (size_t i = 0; i < catalog->count; i++) {
         const struct run *run = &catalog->runs[i];
+        /* Without its origin, a backup may be one of the other history. */
+        is_kept[i] |= keep->own_id != NULL && catalog->history_count > 1 && run_is_backup(run) &&
+                      !run->has[RUN_ORIGIN];
         if (run->is_head) {
             const bool is_own = keep->own_id == NULL || run->id == run_id_of(keep->own_id);
             choose_in_history(catalog, run->history, is_own ? keep : &keep_all, is_kept);

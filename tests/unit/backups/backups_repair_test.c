@@ -344,6 +344,70 @@ static void test_a_history_is_not_continued_because_its_witnesses_have_expired(v
     assert_int_equal(try_restore(&shared.backup), 0);
 }
 
+static void lose_origins(const struct backups_taken *taken)
+{
+    char pattern[64];
+    (void)snprintf(pattern, sizeof(pattern), "catalog/*-%s-origin*", taken->backup.id);
+    delete_all(pattern);
+}
+
+static void take_and_prune(struct node *node)
+{
+    struct backups_pruned pruned;
+    const struct backups_taken taken = take(bench.other, node);
+    const struct backups_keep keep = {.last = 1, .own_id = taken.backup.id};
+    assert_int_equal(backups_prune(bench.other, &keep, &pruned), 0);
+}
+
+static void test_a_copy_that_loses_its_origin_does_not_prune_the_original(void **state)
+{
+    struct backups_taken shared, taken = branch(&shared);
+    lose_origins(&taken);
+    remember(&bench.nodes[1], &taken, &taken);
+    take_and_prune(&bench.nodes[1]);
+    assert_int_equal(try_restore(&shared.backup), 0);
+}
+
+static void test_a_single_voter_does_not_prune_a_copy_without_an_origin(void **state)
+{
+    struct backups_taken shared, taken = branch(&shared);
+    lose_origins(&taken);
+    remember(&bench.nodes[0], &shared, &taken);
+    bench.nodes[0].author.is_only_voter = true;
+    bench.nodes[0].author.node = 1;
+    take_and_prune(&bench.nodes[0]);
+    assert_int_equal(try_restore(&taken.backup), 0);
+}
+
+static void test_a_backup_without_an_origin_stays_while_there_are_two_histories(void **state)
+{
+    struct backups_taken shared, taken = branch(&shared);
+    remember(&bench.nodes[1], &taken, &taken);
+    change(&bench.nodes[1], 50, 20);
+    taken = take(bench.other, &bench.nodes[1]);
+    lose_origins(&taken);
+    remember(&bench.nodes[0], &shared, &taken);
+    change(&bench.nodes[0], 50, 20);
+    take_and_prune(&bench.nodes[0]);
+    assert_int_equal(try_restore(&taken.backup), 0);
+}
+
+static void test_a_lost_origin_begins_no_history(void **state)
+{
+    struct node *node = start(3, 1, 50, true);
+    node->author = (struct backups_author){.node = 1, .is_only_voter = true};
+    for (size_t i = 0; i < 4; i++) {
+        change(node, 50, 20);
+        node->author.tag++;
+        const struct backups_taken taken = take(bench.other, node);
+        remember(node, &taken, &taken);
+        if (i > 0) {
+            lose_origins(&taken);
+        }
+        assert_int_equal(count_histories(), 1);
+    }
+}
+
 static void test_an_idle_single_voter_continues_the_series_on_its_former_disk(void **state)
 {
     struct node *node = start(3, 1, 50, true);
@@ -375,6 +439,10 @@ int main(void)
         TEST(test_a_single_voter_knows_the_backup_whose_result_it_has_missed),
         TEST(test_a_node_that_is_overtaken_in_a_second_history_begins_no_third),
         TEST(test_a_history_is_not_continued_because_its_witnesses_have_expired),
+        TEST(test_a_copy_that_loses_its_origin_does_not_prune_the_original),
+        TEST(test_a_single_voter_does_not_prune_a_copy_without_an_origin),
+        TEST(test_a_backup_without_an_origin_stays_while_there_are_two_histories),
+        TEST(test_a_lost_origin_begins_no_history),
         TEST(test_an_idle_single_voter_continues_the_series_on_its_former_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
