@@ -5,6 +5,7 @@ import { duration } from '../lib/format.js';
 /**
  * @typedef {object} BackupHealth
  * @property {string} sign empty unless a restore is at risk
+ * @property {boolean} isFailing
  * @property {string} text
  * @property {string} verification empty if the server does not report on it
  * @property {string} destination empty if none is set
@@ -14,7 +15,7 @@ import { duration } from '../lib/format.js';
 const ASK = 'Ask whoever runs your servers to look at “raftogramctl status”.';
 
 /** @param {number} ms */
-const span = (ms) => duration(Math.max(0, Math.round(ms / 1000))).replace(/ 0 \w+$/, '');
+const span = (ms) => duration(Math.max(0, Math.round(ms / 1000))).replace(/ 0 \w+$/, '').replace(/(\d) /g, '$1\u00a0');
 
 /** @param {BackupsStatus} backups */
 function destinationOf({ destination, isEncrypted }) {
@@ -41,7 +42,7 @@ function verificationOf({ verifyEveryMs, lastVerifiedUnixMs }, now) {
  */
 export function backupHealthOf(backups, now) {
   if (!backups) {
-    return { sign: '', text: 'No automatic backups are set up.', verification: '', destination: '',
+    return { sign: '', isFailing: false, text: 'No automatic backups are set up.', verification: '', destination: '',
       warnings: ['If the servers’ disks are lost, so is everything in this chat. Ask whoever runs your servers to set up backups.'] };
   }
   const { error, isRunning, isOnDataDisk, isUnowned, damagedCount = 0, histories = [] } = backups;
@@ -59,6 +60,6 @@ export function backupHealthOf(backups, now) {
     { holds: isOnDataDisk, text: 'The backups are on the same disk as the chat, and would be lost with it.' },
     { holds: isUnowned, text: `Old backups are not removed, because this server was moved or copied. ${ASK}` },
   ].filter(({ holds }) => holds);
-  return { sign: problems[0]?.sign ?? '', text: error ? last : `${last} ${next}`, verification: verificationOf(backups, now),
-    destination: destinationOf(backups), warnings: problems.map(({ text }) => text) };
+  return { sign: problems[0]?.sign ?? '', isFailing: Boolean(error), text: error ? last : `${last} ${next}`,
+    verification: verificationOf(backups, now), destination: destinationOf(backups), warnings: problems.map(({ text }) => text) };
 }

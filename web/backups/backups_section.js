@@ -31,6 +31,7 @@ export function backupsSection(admin) {
   const backUp = backUpForm(admin);
   const element = section('Backups', '', summary, verification, place, warnings, backUp);
   let shown = '';
+  let wasFailing = false;
   /** @param {import('./backup_health.js').BackupHealth | undefined} health */
   const render = (health) => {
     element.hidden = !health;
@@ -40,6 +41,8 @@ export function backupsSection(admin) {
     setText(place, health.destination);
     backUp.hidden = !health.destination || !admin.allows('backup');
     warnings.classList.toggle('is-urgent', health.sign !== '');
+    if (wasFailing && !health.isFailing) backUp.querySelector('.form-error')?.setAttribute('hidden', '');
+    wasFailing = health.isFailing;
     // A screen reader would announce the warnings again at every poll.
     if (shown === health.warnings.join()) return;
     shown = health.warnings.join();

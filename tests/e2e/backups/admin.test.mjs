@@ -14,7 +14,7 @@ import { SETUP_CODE, Team } from '../lib/team.mjs';
 test('the words give the age, and say when there are no backups', () => {
   const status = { destination: 's3://b/', lastSuccessUnixMs: '60000', everyMs: '3600000', error: '' };
   assert.deepEqual(backupHealthOf(status, 360000),
-    { sign: '', text: 'The last good backup was 5 min ago. They run every 1 h.', verification: '',
+    { sign: '', isFailing: false, text: 'The last good backup was 5\u00a0min ago. They run every 1\u00a0h.', verification: '',
       destination: 'Backups are kept in the storage bucket “b”. They are not encrypted.', warnings: [] });
   assert.match(backupHealthOf({ ...status, lastSuccessUnixMs: '0', isRunning: true }, 0).text, /no backup yet. One is running/);
   assert.match(backupHealthOf(undefined, 0).text, /^No automatic backups/);
@@ -23,7 +23,7 @@ test('the words give the age, and say when there are no backups', () => {
 test('the words give the verification and the encryption, and damage or a second history raise the sign', () => {
   const of = (more) => backupHealthOf({ destination: 's3://b/chat/', lastSuccessUnixMs: '1', everyMs: '1000', error: '',
     verifyEveryMs: '604800000', lastVerifiedUnixMs: '60000', ...more }, 360000);
-  assert.match(of({}).verification, /verification was 5 min ago.* every 7 d\./);
+  assert.match(of({}).verification, /verification was 5\smin ago.* every 7\sd\./);
   assert.match(of({ verifyEveryMs: '0', lastVerifiedUnixMs: '0' }).verification, /no complete verification yet.*turned off/);
   assert.match(of({ isEncrypted: true }).destination, /bucket “b”, under “chat\/”\. They are encrypted/);
   const damaged = of({ damagedCount: 2, isOnDataDisk: true });
@@ -57,7 +57,7 @@ test('an admin takes a backup, and sees a failure also in the sidebar', async (t
   await see('#backup-form', 'The backup is complete.');
   await see('#backups-destination', `folder “${dir}”`);
   await see('#backups-verification', 'complete verification');
-  await see('#backups-summary', /The last good backup was \d+ s ago/);
+  await see('#backups-summary', /The last good backup was \d+\ss ago/);
   await see('#backups-warnings:not(.is-urgent)', 'same disk');
 
   renameSync(dir, `${dir}.away`);
@@ -67,5 +67,10 @@ test('an admin takes a backup, and sees a failure also in the sidebar', async (t
   await see('#backups-warnings.is-urgent', /Backups are failing.*backups/);
   assert.equal(await page.textContent('#cluster-sign'), 'Backups failing');
   assert.deepEqual(await findings(page, '#admin-dialog'), []);
+
+  rmSync(dir);
+  renameSync(`${dir}.away`, dir);
+  await root.call('TakeBackup', {});
+  await page.locator('#backup-form .form-error').waitFor({ state: 'hidden' });
   assertNoComplaints(page);
 });
