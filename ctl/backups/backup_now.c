@@ -75,6 +75,11 @@ static bool has_backups(const struct node_answer *answer)
     return answer->status != NULL && answer->status->backups != NULL;
 }
 
+static bool has_error(const struct node_answer *answer)
+{
+    return has_backups(answer) && answer->status->backups->error[0] != '\0';
+}
+
 /* A node may be known by two addresses. */
 static bool is_repeated(const struct node_answer *answers, size_t at)
 {
@@ -118,14 +123,30 @@ static int take_on_members(struct request *request, const struct node_answer *an
     return code;
 }
 
+/* A backup does not read the objects that it shares with earlier ones, so it may succeed while
+ * their verification fails. */
+static void repeat_errors(struct cluster *cluster)
+{
+    struct node_answer answers[CLUSTER_ADDRESSES_MAX];
+    const size_t count = cluster_ask_all(cluster, STATUS_MS_MAX, answers);
+    for (size_t i = 0; i < count; i++) {
+        if (has_error(&answers[i]) && !is_repeated(answers, i)) {
+            complain("%s still reports: %s", answers[i].status->node_id,
+                     answers[i].status->backups->error);
+        }
+    }
+    cluster_free_answers(answers, count);
+}
+
 static int run(struct request *request)
 {
     struct node_answer answers[CLUSTER_ADDRESSES_MAX];
     const size_t count = cluster_ask_all(request->cluster, STATUS_MS_MAX, answers);
     size_t reached = count;
-    bool is_configured = false;
+    bool is_configured = false, had_error = false;
     for (size_t i = count; i-- > 0;) {
         is_configured |= has_backups(&answers[i]);
+        had_error |= has_error(&answers[i]);
         if (answers[i].status != NULL || answers[i].answer.code == GRPC_STATUS_PERMISSION_DENIED) {
             reached = i;
         }
@@ -140,6 +161,9 @@ static int run(struct request *request)
         code = cluster_report_failures(request->cluster, answers, count);
     }
     cluster_free_answers(answers, count);
+    if (code == EXIT_DONE && had_error) {
+        repeat_errors(request->cluster);
+    }
     if (code == EXIT_DONE && request->json.size > 0) {
         puts(buf_text(&request->json));
     }

@@ -141,7 +141,7 @@ static int verify(struct series_session *session)
         printf("%" PRIu64 " of %" PRIu64 " backups are intact (%s read)\n",
                result.backup_count - result.damaged_count, result.backup_count, size);
     }
-    if (result.damaged_count > 0) {
+    if (result.damaged_count > 0 && !result.is_unrecorded) {
         complain("the next backup sends again what it needs; raftogramctl backup now takes one");
     }
     return result.damaged_count + result.spared_count == 0 ? EXIT_DONE : EXIT_REFUSED;

@@ -154,6 +154,7 @@ struct backups_verified {
     uint64_t damaged_count; /* of those */
     uint64_t spared_count;  /* damaged objects that have an intact copy */
     uint64_t read_bytes;
+    bool is_unrecorded; /* the destination has refused a write */
 };
 /* Gets a line for each finding. */
 typedef void (*backups_report_fn)(void *context, const char *line);

@@ -45,7 +45,10 @@ static int excuse_offline(struct verify *verify, int rc)
     char line[BACKUPS_ERROR_BYTES + 64];
     (void)snprintf(line, sizeof(line), "cannot record the result for the next backup: %s",
                    verify->backups->errand.error);
-    verify->report(verify->context, line);
+    if (!verify->result.is_unrecorded) {
+        verify->report(verify->context, line);
+    }
+    verify->result.is_unrecorded = true;
     verify->backups->errand.error[0] = '\0';
     return 0;
 }

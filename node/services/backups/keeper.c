@@ -84,7 +84,7 @@ void keeper_publish(struct keeper *keeper)
     memcpy(board->error, error, sizeof(board->error));
     if (is_lost && error[0] == '\0') {
         (void)snprintf(board->error, sizeof(board->error),
-                       "backup %s is %s, and does not count; run raftogramctl backup now",
+                       "backup %s is %s, and does not count; the next one replaces it",
                        inventory->lost_id, inventory->is_gone ? "missing" : "damaged");
     }
     pthread_mutex_unlock(&board->lock);

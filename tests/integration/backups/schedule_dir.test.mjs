@@ -53,7 +53,7 @@ test('status does not count a backup that verify has marked as damaged', async (
   const status = await untilStatus('the damage', cluster, node, ({ error }) => error);
   assert.equal(status.lastBackupId, intact);
   assert.ok(Number(status.lastSuccessUnixMs) < Number(lastSuccessUnixMs));
-  assert.match(await statusText(node), new RegExp(`BACKUPS FAIL: backup ${damaged} is damaged.*backup now`));
+  assert.match(await statusText(node), new RegExp(`BACKUPS FAIL: backup ${damaged} is damaged.*the next one replaces it`));
   assert.equal(await metric(node, 'raftogram_backup_failing'), 1);
 
   const { backupId } = await take(cluster, node);

@@ -2,11 +2,12 @@
 // Long: it waits for schedules.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { attach } from '../lib/attachments.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
+import { ctl } from '../lib/ctl.mjs';
 import { metric } from '../lib/prometheus.mjs';
 import { MockS3, refuse } from '../lib/s3.mjs';
 import { bucketOf, change, create, listed, objectsOf, offline, offlineJson, restartWith, section, statusOf, statusText, take, untilStatus } from '../lib/schedules.mjs';
@@ -111,6 +112,17 @@ for (const hasKey of [false, true]) {
   });
 }
 
+test('verify says once that it cannot mark the backups, and then promises no repair', async (t) => {
+  const [cluster, node] = await create(t);
+  await change(cluster, node);
+  await cluster.kill(0);
+  for (const path of objectsOf(node, /\/data\//)) rmSync(path);
+  for (const path of objectsOf(node, /-index$/)) mkdirSync(path.replace(/index$/, 'damaged')); // also root cannot write that
+  const { stderr } = await offline(node, ['verify'], { code: 1 });
+  assert.equal(stderr.match(/cannot record/g).length, 1);
+  assert.doesNotMatch(stderr, /sends again/);
+});
+
 async function createWithBucket(t, size, keys) {
   const store = await MockS3.start();
   store.markers = store.objects; // so that it lists them
@@ -133,6 +145,7 @@ test('the nodes of a bucket share the verification, and an object that cannot be
   store.intercept = (request, response) => request.key === key && (refuse(response, 403, 'InvalidObjectState'), true);
   await until('the error', async () => /BACKUPS FAIL: .*InvalidObjectState/.test(await statusText(leader)), { every: 500 });
   assert.equal((await statusOf(cluster, leader)).damagedCount, 0);
+  assert.match((await ctl(['backup', 'now', '-addr', leader.grpc])).stderr, /InvalidObjectState/);
   store.intercept = undefined;
   for (const node of cluster.running) await untilStatus('no error', cluster, node, ({ error }) => !error);
 });
