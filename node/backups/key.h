@@ -7,7 +7,7 @@
 #define KEY_DIGEST_BYTES 32
 
 /* The numbers are stored. */
-enum key_purpose { KEY_FOR_SERIES = 0, KEY_FOR_CHUNKS = 1, KEY_FOR_CATALOG = 2, KEY_PURPOSES };
+enum key_purpose { KEY_FOR_SERIES = 0, KEY_FOR_CHUNKS = 1, KEY_FOR_CATALOG = 2, KEY_PURPOSES = 3 };
 
 struct series_key {
     struct age_identity identity;
