@@ -36,8 +36,8 @@ async function bringChannelBack() {
   await shell.type('for CHANNEL in plans old-plans; do raftogramctl channel delete $CHANNEL; done');
 }
 
-async function eraseFromBackups() {
-  const output = await host.login().type(recipe('operate/backup', 'Erased data')[0]);
+async function eraseFromBackups(options) {
+  const output = await host.login().type(recipe('operate/backup', 'Erased data')[0], options);
   assert.match(output, /^removed [1-9]\d*, kept 1,/m);
   return output;
 }
@@ -145,9 +145,12 @@ network.step('restore.md: the chat comes back on a new host', async () => {
   assert.equal(await host.property('NRestarts'), '0');
 });
 
-network.step('beside the series from before the restore, a channel comes back, and erased data leaves the new one', async () => {
+network.step('beside the series from before the restore, a channel comes back, and erasure fails until that series is ended', async () => {
   await bringChannelBack();
-  assert.match(await eraseFromBackups(), /other clusters have series here/);
+  const [, old] = /the series (\w+) is from before a restore/.exec(await eraseFromBackups({ code: 1 }));
+  await host.login().type(restore('Deleting the old backups')[0].with('OLD_ID', old));
+  await shell.type('raftogramctl send general "After the pruning"');
+  await eraseFromBackups();
 });
 
 network.step('nodes.md: nodes join the restored one as they join any other, and one sends mail when it leads', async () => {
