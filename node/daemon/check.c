@@ -13,6 +13,7 @@
 #include "config/listeners.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/guard.h"
+#include "daemon/isolated.h"
 #include "provider/provider.h"
 #include "services/hooks/hooks.h"
 #include "storage/fs_dry_run.h"
@@ -251,7 +252,10 @@ static int check_files(const struct config *config, char *error, size_t error_si
 
 int daemon_check_config(const struct config *config, char *error, size_t error_size)
 {
-    int rc = check_files(config, error, error_size);
+    int rc = daemon_check_isolation(config, error, error_size);
+    if (rc == 0) {
+        rc = check_files(config, error, error_size);
+    }
     if (rc == 0) {
         rc = check_bucket(config, "files.s3", &config->files.s3, error, error_size);
     }
@@ -314,6 +318,9 @@ int daemon_check_next_start(const struct config *running, const struct config *n
         rc = check_data_dir_exists(next->cluster.data_dir, error, error_size);
     }
     if (rc == 0) {
+        rc = daemon_check_isolation(next, error, error_size);
+    }
+    if (rc == 0) {
         rc = check_start_files(next, error, error_size);
     }
     for (size_t i = 0; rc == 0 && i < wanted.count; i++) {
@@ -322,6 +329,7 @@ int daemon_check_next_start(const struct config *running, const struct config *n
     return rc;
 }
 
+/* Only the node knows whether it runs with -isolated, so it checks that mark itself. */
 int daemon_check_beside_node(const char *config_path, char *error, size_t error_size)
 {
     struct config *config = NULL;

@@ -118,6 +118,7 @@ audit: {file: ${at('logs/audit')}}`,
     ['a broken users file', () => save('users', 'ann\n'), /users:1: /],
     ['an audit file without its directory', () => rmSync(at('logs'), { recursive: true }), /audit: cannot be written/],
     ['a file as the data_dir', () => save('node1', 'x'), /node1: cannot be created/],
+    ['an isolated copy without the flag', () => { mkdirSync(node.dataDir); save('node1/isolated'); }, /restored with -isolated.*node1\/isolated/],
     ['the data_dir of another node', () => { mkdirSync(node.dataDir); save('node1/identity', 'raftogram data_dir 1\nnode_id: node7\n'); }, /belongs to node "node7"/],
   ]) {
     test(`both refuse ${what}`, async () => {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, readFileSync, readdirSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -160,6 +160,19 @@ auth:
   cluster.startNode(0);
   await until('a normal start to call them all', () =>
     ['member', 'provider', 'proxy'].every((name) => called.has(name)) && wouldOrder() && manager.count('READY=1'));
+});
+
+test('the mark of a copy fails a reload only without the flag', async (t) => {
+  const cluster = await Cluster.start({ size: 1 });
+  t.after(() => cluster.destroy());
+  const [node] = cluster.nodes;
+  await cluster.ready(node);
+  writeFileSync(join(node.dataDir, 'isolated'), '');
+  assert.match((await runDaemon(['-reload', `${node.process.child.pid}`])).stderr, /before the next start.*restored with -isolated/);
+  await cluster.stopNode(0);
+  assert.equal((await runDaemon(['-config', node.configPath, '-check-config', '-isolated'])).code, 0);
+  await cluster.ready(cluster.startNode(0, '-isolated'));
+  await reload(node.process);
 });
 
 test('it takes no part in a cluster that calls it', async (t) => {
