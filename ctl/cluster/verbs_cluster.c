@@ -178,16 +178,33 @@ static void print_missing_objects(const struct node *nodes, size_t count)
     }
 }
 
+static void print_isolation(const Raftogram__V1__StatusResponse *status)
+{
+    struct buf id = {0};
+    text_append_printable(&id, bytes_of_text(status->node_id));
+    printf("%s: ISOLATED: it runs with -isolated, so without peers, mail, push, outgoing hooks and "
+           "backups\n",
+           buf_text(&id));
+    buf_finish(&id);
+}
+
+/* Only an isolated node reports on backups without having a destination. */
 static void print_backups(const struct node *nodes, size_t count)
 {
     const Raftogram__V1__StatusResponse *statuses[NODES_MAX] = {0};
     size_t status_count = 0;
     for (size_t i = 0; i < count; i++) {
-        if (nodes[i].answer != NULL && nodes[i].answer->status != NULL) {
-            statuses[status_count++] = nodes[i].answer->status;
+        const Raftogram__V1__StatusResponse *status =
+            nodes[i].answer != NULL ? nodes[i].answer->status : NULL;
+        if (status != NULL && status->backups != NULL && status->backups->destination[0] == '\0') {
+            print_isolation(status);
+        } else if (status != NULL) {
+            statuses[status_count++] = status;
         }
     }
-    backup_status_print(statuses, status_count);
+    if (status_count > 0) {
+        backup_status_print(statuses, status_count);
+    }
 }
 
 /* Each node compares all that it hears. One of an older release reports nothing, even as leader. */

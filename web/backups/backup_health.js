@@ -45,6 +45,10 @@ export function backupHealthOf(backups, now) {
     return { sign: '', isFailing: false, text: 'No automatic backups are set up.', verification: '', destination: '',
       warnings: ['If the servers’ disks are lost, so is everything in this chat. Ask whoever runs your servers to set up backups.'] };
   }
+  if (!backups.destination) {
+    return { sign: 'Isolated copy', isFailing: false, text: 'Backups are off.', verification: '', destination: '',
+      warnings: ['This server runs with “-isolated”. It takes no backups, and sends no mail or push notifications.'] };
+  }
   const { error, isRunning, isOnDataDisk, isUnowned, damagedCount = 0, histories = [] } = backups;
   const lastMs = Number(backups.lastSuccessUnixMs);
   const none = damagedCount > 0 ? 'There is no intact backup.' : 'There is no backup yet.';

@@ -1,4 +1,5 @@
 /* raftogram.v1.Cluster: Status and TransferLeadership. */
+#include "base/isolation.h"
 #include "base/unconst.h"
 #include "base/version.h"
 #include "dispatch/handler.h"
@@ -40,7 +41,10 @@ static void status_applied(struct work *work)
     upgrade_fill_report(work->dispatch, &upgrade);
     response.upgrade = &upgrade.message;
     struct backups_report backups;
-    response.backups = backups_fill_report(work->dispatch, &backups);
+    Raftogram__V1__BackupsStatus isolated = RAFTOGRAM__V1__BACKUPS_STATUS__INIT;
+    isolated.error = unconst(ISOLATION_REASON);
+    response.backups =
+        isolation_is_on() ? &isolated : backups_fill_report(work->dispatch, &backups);
     response.uptime_seconds = node.uptime_seconds;
     response.has_quorum = node.has_quorum;
     response.is_replica = node.is_replica;
