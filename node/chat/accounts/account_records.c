@@ -82,6 +82,13 @@ static void refuse_newcomers(struct checker *checker)
     CHECKER_REQUIRE(checker, &standing, standing_record, key);
 }
 
+/* Its person may be disabled or erased, and would get a new account. */
+static void replace_identity(struct checker *checker, const struct record *lost)
+{
+    (void)lost;
+    refuse_newcomers(checker);
+}
+
 static void restore_identities(struct checker *checker)
 {
     CHECKER_EACH (checker, record, account_record) {
@@ -136,11 +143,15 @@ static bool is_account(const void *value)
            account->identities.size % ACCOUNT_HASH_BYTES == 0;
 }
 
-/* Without a password, only an unclaimed account takes a reset invite. */
+/* Without a password, only an unclaimed account takes a reset invite. Its tokens end with their
+ * list, because the rest of the log can no longer end them by changing the password. */
 static void replace_account(struct checker *checker, const struct record *lost)
 {
     if (account_is_id(lost->parts.person)) {
+        uint8_t owner[ACCOUNT_KEY_BYTES];
+        account_subject_key(lost->parts.person, owner);
         require_substitute(checker, lost->parts.person, ACCOUNT_IS_UNCLAIMED);
+        checker_require(checker, RECORD_KEY(token_list_record, owner), (struct bytes){0});
     }
 }
 
@@ -168,9 +179,11 @@ static const struct record_field standing_fields[] = {
     RECORD_NUMBER(account_standing, is_disabled),
 };
 
+/* The rest of the log may have a command that was in flight when its sender lost a permission. */
 static void replace_standing(struct checker *checker, const struct record *lost)
 {
-    const struct account_standing standing = {.is_disabled = 1};
+    const struct account_standing standing = {.restricted_index = checker_applied_index(checker),
+                                              .is_disabled = 1};
     CHECKER_REQUIRE(checker, &standing, standing_record, lost->parts.person.data);
 }
 
@@ -245,8 +258,8 @@ const struct record_type identity_record = {
     .key = {KEY_TAG("ax"), KEY_SECRET("identity", ACCOUNT_HASH_BYTES)},
     .value = {VALUE_USER_ID},
     .on_export = NOT_EXPORTED,
-    .if_lost =
-        "left out; its next login creates a new account: disable that if the old one is disabled",
+    .if_lost = "left out; " NEWCOMERS_IF_GAP,
+    .replace_lost = replace_identity,
     .reconcile = reconcile_identities,
     .has_spare = true,
     .close_gap = restore_identities,
@@ -409,8 +422,8 @@ const struct record_type hash_key_record = {
     .key = {KEY_TAG("ak")},
     .value = {VALUE_FIXED("key", MEANS_SECRET, 2 * sizeof(uint64_t))},
     .on_export = NOT_EXPORTED,
-    .if_lost = "left out; erased people can now log in to new accounts, and the next import needs "
-               "-user for everybody",
+    .if_lost = "left out; the next import needs -user for everybody, and " NEWCOMERS_IF_GAP,
+    .replace_lost = replace_identity,
     .has_spare = true,
     .close_gap = refuse_newcomers,
     .if_gap = NEWCOMERS_IF_GAP,

@@ -491,12 +491,41 @@ static void test_a_lost_account_takes_no_identity_that_may_have_been_replaced(vo
     assert_int_equal(find_valid_identities(1), 0);
 }
 
+static void test_a_lost_standing_fails_the_commands_in_flight(void **state)
+{
+    static const uint8_t subject[ACCOUNT_KEY_BYTES] = {1};
+    const struct record_key key = RECORD_KEY(standing_record, subject);
+    struct store *store = make_idle_store();
+    struct buf damaged = {0}, report = {0}, data = {0};
+    assert_int_equal(checker_note_damage(&damaged, record_key_bytes(&key), false), 0);
+    repair(store, buf_bytes(&damaged), &report);
+    struct chat *chat;
+    struct store_meta meta;
+    struct command_result result;
+    assert_int_equal(chat_create(store, &chat), 0);
+    chat_get_meta(chat, &meta);
+    command_encode(&(struct command){.kind = COMMAND_KV_DELETE, .key = bytes_of_text("k")}, &data);
+    command_set_guard(&data,
+                      &(struct command_guard){.subject = {1}, .as_of = meta.applied_index - 1});
+    chat_apply_begin(chat);
+    assert_int_equal(
+        chat_apply(chat, meta.applied_index + 1, meta.applied_term, buf_bytes(&data), &result), 0);
+    chat_apply_end(chat);
+    assert_int_equal(result.outcome, COMMAND_ACCOUNT_CHANGED);
+    chat_destroy(chat);
+    buf_finish(&data);
+    buf_finish(&report);
+    buf_finish(&damaged);
+    store->ops->close(store);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_damaged_record_of_any_type_is_rebuilt_or_named),
         cmocka_unit_test(test_a_gap_leaves_sound_records_that_allow_no_more),
         cmocka_unit_test(test_a_lost_account_takes_no_identity_that_may_have_been_replaced),
+        cmocka_unit_test(test_a_lost_standing_fails_the_commands_in_flight),
         cmocka_unit_test(test_a_derived_type_is_rebuilt_as_a_whole),
         cmocka_unit_test(test_lost_sources_come_back_from_their_indexes),
     };
