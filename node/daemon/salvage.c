@@ -10,6 +10,7 @@
 #include "chat/channels/conversation.h"
 #include "chat/files/file.h"
 #include "chat/records/checker.h"
+#include "chat/records/log_screen.h"
 #include "chat/records/record_type.h"
 #include "daemon/work_copy.h"
 #include "driver/boot.h"
@@ -47,6 +48,7 @@ struct salvage {
     struct salvage_damage *damage; /* NULL: it is refused */
     struct buf damaged_records;    /* checker_note_damage() */
     struct checker_options repair;
+    struct log_screen screen;
     uint64_t progress_due_ns; /* 0: no repair has begun */
     bool is_store_rescued;
     struct wal_report log;
@@ -156,7 +158,8 @@ static void report(void *context, struct bytes line)
 static int report_record(void *context, struct bytes key, bool is_corrected)
 {
     struct salvage *salvage = context;
-    return checker_note_damage(&salvage->damaged_records, key, is_corrected);
+    const int rc = checker_note_damage(&salvage->damaged_records, key, is_corrected);
+    return rc != 0 || is_corrected ? rc : log_screen_note_loss(&salvage->screen, key);
 }
 
 static void report_finding(void *context, const struct finding *finding)
@@ -188,10 +191,13 @@ static int rescue_store(struct salvage *salvage, const char *dir)
                                         .id_mark = {PRIVATE_MARK, 1},
                                         .report = report,
                                         .report_record = report_record,
+                                        .lacks_records = &salvage->screen.has_unnamed_losses,
                                         .look = look_for_signal,
                                         .context = salvage};
     salvage->repair = (struct checker_options){
         .report = report_finding, .look = look_during_repair, .context = salvage};
+    salvage->screen.report = report;
+    salvage->screen.context = salvage;
     int rc = store_rescue(dir, &rescue);
     salvage->is_store_rescued = salvage->damage->findings > 0 || salvage->damaged_records.size > 0;
     return rc;
@@ -325,7 +331,11 @@ static int back_up_copy(struct salvage *salvage)
     if (salvage->damage != NULL) {
         report_log(salvage);
     }
-    int rc = replay_whole_log(boot->wal, boot->chat, &watch);
+    struct log_screen *screen = log_screen_is_needed(&salvage->screen) ? &salvage->screen : NULL;
+    int rc = replay_whole_log(boot->wal, boot->chat, screen, &watch);
+    if (rc == 0 && screen != NULL) {
+        rc = log_screen_remove_revoked(screen, boot->store);
+    }
     if (rc == 0 && salvage->is_store_rescued) {
         rc = checker_repair_after_log(boot->store, &salvage->repair);
     }
@@ -361,6 +371,7 @@ static int open_source(struct salvage *salvage)
         boot_close(&salvage->boot);
     }
     buf_finish(&salvage->damaged_records);
+    log_screen_finish(&salvage->screen);
     store_lmdb_kind_finish(&salvage->lmdb);
     return rc;
 }

@@ -2,6 +2,7 @@
 #include "driver/replay.h"
 
 #include "base/errors.h"
+#include "chat/records/log_screen.h"
 #include "driver/membership/membership_codec.h"
 #include "raft/raft.h"
 
@@ -26,7 +27,25 @@ static int apply_config(struct chat *chat, const struct wal_entry *entry, struct
     return rc;
 }
 
-static int apply_batch(struct wal *wal, struct chat *chat)
+static int apply_command(struct chat *chat, struct wal_entry *entry, struct log_screen *screen)
+{
+    struct command_result result;
+    if (screen == NULL) {
+        return chat_apply(chat, entry->index, entry->term, entry->data, &result);
+    }
+    int rc = log_screen_entry(screen, chat, &entry->data);
+    if (rc == 0) {
+        rc = chat_apply(chat, entry->index, entry->term, entry->data, &result);
+    }
+    chat_apply_end(chat); /* publishes the entry */
+    if (rc == 0 && result.outcome != COMMAND_OK) {
+        rc = log_screen_take_refusal(screen, entry->data, result.outcome);
+    }
+    chat_apply_begin(chat);
+    return rc;
+}
+
+static int apply_batch(struct wal *wal, struct chat *chat, struct log_screen *screen)
 {
     struct store_meta meta;
     chat_get_meta(chat, &meta);
@@ -37,23 +56,22 @@ static int apply_batch(struct wal *wal, struct chat *chat)
     for (uint64_t index = meta.applied_index + 1; rc == 0 && index <= last && !chat_is_full(chat);
          index++) {
         struct wal_entry entry;
-        struct command_result result;
         rc = wal_read(wal, index, &entry);
         if (rc == 0) {
-            rc = entry.type == RAFT_ENTRY_CONFIG_CHANGE
-                     ? apply_config(chat, &entry, &meta)
-                     : chat_apply(chat, index, entry.term, entry.data, &result);
+            rc = entry.type == RAFT_ENTRY_CONFIG_CHANGE ? apply_config(chat, &entry, &meta)
+                                                        : apply_command(chat, &entry, screen);
         }
     }
     chat_apply_end(chat);
     return rc;
 }
 
-int replay_whole_log(struct wal *wal, struct chat *chat, const struct backup_watch *watch)
+int replay_whole_log(struct wal *wal, struct chat *chat, struct log_screen *screen,
+                     const struct backup_watch *watch)
 {
     int rc = 0;
     while (rc == 0 && chat_durable_applied(chat) < wal_last_index(wal)) {
-        rc = apply_batch(wal, chat);
+        rc = apply_batch(wal, chat, screen);
         if (rc == 0) {
             rc = chat_flush(chat, CHAT_FLUSH_NOW, 0);
         }

@@ -21,6 +21,8 @@ struct store_rescue {
     /* Takes a damaged record in place of report(). Unless it was corrected, the damage may be in
      * the key, which lasts only for the call. */
     int (*report_record)(void *context, struct bytes key, bool is_corrected);
+    /* May be NULL. Set if records are missing or outdated that report_record() has not had. */
+    bool *lacks_records;
     /* Called many times a second. An error ends the work, which returns it. */
     int (*look)(void *context);
     void *context;

@@ -173,11 +173,15 @@ int rescue_read(struct rescue *rescue, enum row_database database, rescue_row_fn
                       reading.corrected_id_rows);
     }
     uint64_t named = reading.seen.rows + (lost != NULL ? reading.lost_rows : 0);
+    const bool has_wrong_hash = reading.seen.hash != expected->hash &&
+                                (reading.lost_rows == 0 || reading.seen.rows >= expected->rows);
+    if (database == ROW_RECORDS && rescue->options->lacks_records != NULL) {
+        *rescue->options->lacks_records |= named < expected->rows || has_wrong_hash;
+    }
     if (named < expected->rows) {
         rescue_report(rescue, "%s: %" PRIu64 " of %" PRIu64 " rows cannot be read",
                       contents[database], expected->rows - named, expected->rows);
-    } else if (reading.seen.hash != expected->hash &&
-               (reading.lost_rows == 0 || reading.seen.rows >= expected->rows)) {
+    } else if (has_wrong_hash) {
         rescue_report(rescue, "%s: some rows are missing or outdated", contents[database]);
     } else if (lost == NULL && reading.lost_rows > 0) {
         rescue_report(rescue, "%s: a page is damaged", contents[database]);

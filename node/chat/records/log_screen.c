@@ -1,0 +1,419 @@
+/* Leaves out the grants that a lost record may have refused, and carries out the revocations that
+ * it may have allowed. */
+#include "chat/records/log_screen.h"
+
+#include "base/array.h"
+#include "base/errors.h"
+#include "chat/accounts/account_command.h"
+#include "chat/accounts/account_queries.h"
+#include "chat/accounts/newcomers.h"
+#include "chat/attention/join_change.h"
+#include "chat/channels/conversation_queries.h"
+#include "chat/channels/managers.h"
+#include "chat/guests/guest.h"
+#include "chat/make_private/move.h"
+#include "chat/messages/records.h"
+#include "chat/records/record_queries.h"
+#include "chat/records/record_types.h"
+#include "chat/trash/trash.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+/* ---- what is lost ---- */
+
+static int add_key(struct log_screen_keys *keys, struct record_key key)
+{
+    const int rc = ARRAY_RESERVE(&keys->items, keys->count, &keys->capacity);
+    if (rc == 0) {
+        keys->items[keys->count++] = key;
+    }
+    return rc;
+}
+
+static bool has_key(const struct log_screen_keys *keys, struct record_key key)
+{
+    for (size_t i = 0; i < keys->count; i++) {
+        if (bytes_equal(record_key_bytes(&keys->items[i]), record_key_bytes(&key))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void log_screen_finish(struct log_screen *screen)
+{
+    free(screen->lost.items);
+    free(screen->revoked.items);
+    buf_finish(&screen->replacement);
+}
+
+int log_screen_note_loss(struct log_screen *screen, struct bytes key)
+{
+    struct record_key copy = {0};
+    struct key_parts parts;
+    const struct record_type *type =
+        record_key_copy(key, &copy) == 0 ? record_type_of(key, &parts) : NULL;
+    screen->has_unnamed_losses |= type == NULL;
+    return type != NULL && type->derive == NULL ? add_key(&screen->lost, copy) : 0;
+}
+
+bool log_screen_is_needed(const struct log_screen *screen)
+{
+    return screen->lost.count > 0 || screen->has_unnamed_losses;
+}
+
+static bool may_be_lost(const struct log_screen *screen, struct record_key key)
+{
+    return screen->has_unnamed_losses || has_key(&screen->lost, key);
+}
+
+static bool may_lack_any(const struct log_screen *screen, const struct record_type *type)
+{
+    struct key_parts parts;
+    for (size_t i = 0; i < screen->lost.count; i++) {
+        if (record_type_of(record_key_bytes(&screen->lost.items[i]), &parts) == type) {
+            return true;
+        }
+    }
+    return screen->has_unnamed_losses;
+}
+
+static bool may_lack_account(const struct log_screen *screen, struct bytes id)
+{
+    return account_is_id(id) && may_be_lost(screen, RECORD_KEY(account_record, id));
+}
+
+/* Keeps the first error. */
+static bool is_found(struct log_screen *screen, int rc)
+{
+    screen->rc = screen->rc != 0 || rc == ERR_NOT_FOUND ? screen->rc : rc;
+    return rc == 0;
+}
+
+static bool has_record(struct log_screen *screen, struct record_key key)
+{
+    return is_found(screen, chat_get_record(screen->chat, key, NULL));
+}
+
+/* ---- accounts ---- */
+
+/* An identity that looks free may belong to somebody who is disabled or erased. */
+static bool are_identities_in_doubt(struct log_screen *screen)
+{
+    uint8_t subject[ACCOUNT_KEY_BYTES];
+    struct account_standing standing;
+    account_subject_key(bytes_of_text(NEWCOMERS_SUBJECT), subject);
+    return screen->has_unnamed_losses ||
+           (is_found(screen, chat_find_standing(screen->chat, subject, &standing)) &&
+            standing.is_disabled != 0);
+}
+
+static bool is_identity_known(struct log_screen *screen, const struct account_change *change)
+{
+    struct buf memory = {0};
+    struct account account;
+    const int rc = chat_find_external(screen->chat, change->proof.data, &memory, &account);
+    buf_finish(&memory);
+    return is_found(screen, rc);
+}
+
+static bool is_doubtful_account_grant(struct log_screen *screen,
+                                      const struct account_change *change)
+{
+    const struct bytes id = change->user_id;
+    switch (change->operation) {
+    case ACCOUNT_ENROL:
+        return screen->has_unnamed_losses ? !is_identity_known(screen, change)
+                                          : chat_refuses_newcomer(screen->chat, change);
+    case ACCOUNT_LINK:
+    case ACCOUNT_CONNECT:
+        return are_identities_in_doubt(screen);
+    case ACCOUNT_REGISTER:
+    case ACCOUNT_CREATE_BOT:
+    case ACCOUNT_CREATE_USER: /* an unnamed account has no substitute that keeps its id */
+        return may_lack_account(screen, id) && !has_record(screen, RECORD_KEY(account_record, id));
+    case ACCOUNT_IMPORT: /* it would bring an erased person back */
+        return may_lack_any(screen, &imported_user_record) ||
+               may_lack_any(screen, &hash_key_record);
+    case ACCOUNT_SET_DISABLED: /* the account may have been erased, or a guest */
+        return (change->options & ACCOUNT_WITH_DISABLED) == 0 &&
+               (may_lack_account(screen, id) || bytes_equal(id, bytes_of_text(NEWCOMERS_SUBJECT)));
+    case ACCOUNT_CREATE_INVITE: /* a disabled substitute would not use its reset link up */
+        return may_lack_account(screen, id);
+    default:
+        return false;
+    }
+}
+
+static bool demotes_admin(struct log_screen *screen, const struct account_change *change)
+{
+    const bool disables =
+        change->operation == ACCOUNT_SET_DISABLED && (change->options & ACCOUNT_WITH_DISABLED) != 0;
+    const bool makes_guest =
+        change->operation == ACCOUNT_SET_GUEST && (change->options & ACCOUNT_WITH_GUEST) != 0;
+    const bool takes_roles = change->operation == ACCOUNT_SET_ROLES &&
+                             !account_lists_meet(change->roles, change->admin_roles);
+    if (!disables && !makes_guest && !takes_roles) {
+        return false;
+    }
+    struct buf memory = {0};
+    struct account account;
+    const bool is_admin =
+        is_found(screen, chat_find_account(screen->chat, change->user_id, &memory, &account)) &&
+        account_lists_meet(account.roles, change->admin_roles);
+    buf_finish(&memory);
+    return is_admin;
+}
+
+/* Without admin roles, nobody is the last admin. */
+static struct bytes encode_without_admin_roles(struct log_screen *screen, struct command command,
+                                               struct account_change change)
+{
+    struct buf encoded = {0};
+    change.admin_roles = (struct bytes){0};
+    account_change_encode(&change, &encoded);
+    *(command.kind == COMMAND_GUEST ? &command.value : &command.payload) = buf_bytes(&encoded);
+    buf_reset(&screen->replacement);
+    command_encode(&command, &screen->replacement);
+    screen->rc = buf_failed(&encoded) || buf_failed(&screen->replacement) ? ERR_NOMEM : screen->rc;
+    buf_finish(&encoded);
+    return buf_bytes(&screen->replacement);
+}
+
+/* ---- channels ---- */
+
+/* Returns the life of the command's private channel, or 0. */
+static uint64_t find_private(struct log_screen *screen, const struct command *command)
+{
+    struct channel_info channel;
+    return conversation_may_be_private(command->channel_id) &&
+                   is_found(screen,
+                            chat_find_private(screen->chat, command->channel_id, NULL, &channel))
+               ? channel_info_life(&channel)
+               : 0;
+}
+
+/* Returns the life of the channel of a CHANGE_JOINS if its settings may be lost, or 0. */
+static uint64_t find_doubtful_public(struct log_screen *screen, const struct command *command,
+                                     struct join_change *change)
+{
+    struct channel_info channel;
+    if (join_change_decode(command->value, change) != 0 ||
+        !is_found(screen, chat_find_channel(screen->chat, change->channel_id, &channel))) {
+        return 0;
+    }
+    const uint64_t life = channel_info_life(&channel);
+    return may_be_lost(screen, RECORD_KEY(conversation_record, life)) ? life : 0;
+}
+
+/* The channel may have been archived. A member who is added again keeps their part of the history,
+ * but a lost one would get all of it. */
+static bool is_doubtful_addition(struct log_screen *screen, const struct command *command)
+{
+    const uint64_t life = find_private(screen, command);
+    bool is_doubtful =
+        may_be_lost(screen, RECORD_KEY(conversation_record, life)) ||
+        has_key(&screen->revoked, RECORD_KEY(member_record, life, command->guard.subject));
+    struct bytes list = command->payload;
+    for (struct bytes id; !is_doubtful && account_list_next(&list, &id);) {
+        uint8_t subject[ACCOUNT_KEY_BYTES];
+        account_subject_key(id, subject);
+        is_doubtful = may_be_lost(screen, RECORD_KEY(member_record, life, subject));
+    }
+    return is_doubtful;
+}
+
+/* A member may take a channel over from a disabled owner, and every substitute is disabled. */
+static bool is_doubtful_takeover(struct log_screen *screen, const struct command *command)
+{
+    if ((command->reach & (REACH_MANAGE | REACH_ACCESS)) != 0) {
+        return false;
+    }
+    const uint64_t life = find_private(screen, command);
+    const struct bytes sender = {command->guard.subject, ACCOUNT_KEY_BYTES};
+    struct buf memory[2] = {0};
+    struct conversation settings;
+    struct channel_member owner;
+    const bool has_other_owner = is_found(screen, CHAT_FIND(screen->chat, &memory[0], &settings,
+                                                            conversation_record, life)) &&
+                                 settings.owner.size > 0 && !bytes_equal(settings.owner, sender);
+    const bool is_doubtful =
+        has_other_owner &&
+        is_found(screen, CHAT_FIND(screen->chat, &memory[1], &owner, member_record, life,
+                                   settings.owner.data)) &&
+        may_lack_account(screen, owner.subject);
+    buf_finish(&memory[0]);
+    buf_finish(&memory[1]);
+    return is_doubtful;
+}
+
+static bool is_doubtful_channel_grant(struct log_screen *screen, const struct command *command)
+{
+    struct join_change change;
+    switch (command->kind) {
+    case COMMAND_ADD_MEMBERS:
+        return is_doubtful_addition(screen, command);
+    case COMMAND_SET_OWNER:
+        return is_doubtful_takeover(screen, command);
+    case COMMAND_CHANGE_JOINS: /* a guest would get into a channel that may have been archived */
+        return find_doubtful_public(screen, command, &change) != 0 &&
+               change.operation == JOINS_ADD && (change.options & JOINS_BY_MANAGE) != 0;
+    default:
+        return false;
+    }
+}
+
+/* Finds a public channel without its settings, which the sender hides if they have created it. */
+static bool find_hidden(struct log_screen *screen, const struct command *command, struct bytes *id)
+{
+    struct move_change move;
+    struct trash_change trash;
+    uint64_t claims = 0;
+    if (command->kind == COMMAND_MAKE_PRIVATE && move_change_decode(command->value, &move) == 0) {
+        claims = move.claims;
+        *id = move.channel_id;
+    } else if (command->kind == COMMAND_TRASH && trash_change_decode(command->value, &trash) == 0 &&
+               trash.operation == TRASH_PUT) {
+        claims = trash.claims;
+        *id = trash.channel_id;
+    }
+    struct channel_info channel;
+    if ((claims & (CLAIM_CREATE | CLAIM_MANAGE)) != CLAIM_CREATE ||
+        !is_found(screen, chat_find_channel(screen->chat, *id, &channel))) {
+        return false;
+    }
+    const uint64_t life = channel_info_life(&channel);
+    struct conversation settings;
+    return may_be_lost(screen, RECORD_KEY(conversation_record, life)) &&
+           is_found(screen, CHAT_READ(screen->chat, NULL, &settings, conversation_record, life)) &&
+           settings.owner.size == 0;
+}
+
+/* Making it private could give it to a sender who never had it. */
+static struct bytes encode_trashing(struct log_screen *screen, const struct command *command,
+                                    struct bytes id)
+{
+    const struct trash_change change = {
+        .operation = TRASH_PUT, .channel_id = id, .claims = CLAIM_MANAGE};
+    buf_reset(&screen->replacement);
+    trash_append_command(
+        &change, (struct command){.timestamp_ms = command->timestamp_ms, .guard = command->guard},
+        &screen->replacement);
+    screen->rc = buf_failed(&screen->replacement) ? ERR_NOMEM : screen->rc;
+    return buf_bytes(&screen->replacement);
+}
+
+/* Finds the member or guest of a refused removal whose sender may have owned the channel. */
+static bool find_revoked(struct log_screen *screen, const struct command *command,
+                         struct record_key *out)
+{
+    uint8_t subject[ACCOUNT_KEY_BYTES];
+    if (command->kind == COMMAND_CHANGE_JOINS) {
+        struct join_change change;
+        struct bytes id;
+        const uint64_t life = find_doubtful_public(screen, command, &change);
+        if (life == 0 || change.operation != JOINS_REMOVE ||
+            !account_list_next(&change.user_ids, &id)) {
+            return false;
+        }
+        account_subject_key(id, subject);
+        *out = RECORD_KEY(guest_member_record, life, subject);
+        return has_record(screen, *out);
+    }
+    if (command->kind != COMMAND_REMOVE_MEMBER) {
+        return false;
+    }
+    const uint64_t life = find_private(screen, command);
+    const struct record_key sender = RECORD_KEY(member_record, life, command->guard.subject);
+    const struct record_key evidence =
+        has_record(screen, sender) ? RECORD_KEY(conversation_record, life) : sender;
+    account_subject_key(command->payload, subject);
+    *out = RECORD_KEY(member_record, life, subject);
+    return may_be_lost(screen, evidence) && has_record(screen, *out);
+}
+
+/* As if they were lost too. A command would delete the channel with its last member. */
+int log_screen_remove_revoked(const struct log_screen *screen, struct store *store)
+{
+    struct store_read *read;
+    struct store_meta meta;
+    int rc = store->ops->read_begin(store, &read);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = store->ops->read_meta(read, &meta);
+    store->ops->read_end(read);
+    for (size_t i = 0; rc == 0 && i < screen->revoked.count; i++) {
+        const struct store_value value = {.key = record_key_bytes(&screen->revoked.items[i]),
+                                          .is_deleted = true};
+        const struct store_batch batch = {.values = &value, .value_count = 1, .meta = &meta};
+        rc = store->ops->commit(store, &batch);
+    }
+    return rc;
+}
+
+/* ---- entries ---- */
+
+static void report(struct log_screen *screen, struct bytes data, const char *effect)
+{
+    struct buf line = {0};
+    buf_printf(&line, "log: entry %" PRIu64 " %s (", screen->index, effect);
+    command_describe(data, &line);
+    buf_append_byte(&line, ')');
+    screen->rc = buf_failed(&line) ? ERR_NOMEM : screen->rc;
+    screen->report(screen->context, buf_bytes(&line));
+    buf_finish(&line);
+}
+
+int log_screen_entry(struct log_screen *screen, struct chat *chat, struct bytes *data)
+{
+    struct command command;
+    struct account_change change = {0};
+    struct bytes channel_id = {0};
+    screen->chat = chat;
+    screen->index = chat_applied(chat) + 1;
+    if (data->size == 0 || command_decode(*data, &command) != 0) {
+        return 0;
+    }
+    const bool is_of_account =
+        (command.kind == COMMAND_ACCOUNT || command.kind == COMMAND_ACCOUNT_EXTENDED ||
+         command.kind == COMMAND_GUEST) &&
+        command_read_account(&command, &change) == 0;
+    if (is_of_account ? is_doubtful_account_grant(screen, &change)
+                      : is_doubtful_channel_grant(screen, &command)) {
+        report(screen, *data,
+               "is left out, because it could grant what a lost record denied; repeat it if it had "
+               "succeeded");
+        *data = (struct bytes){0};
+    } else if (is_of_account && demotes_admin(screen, &change) &&
+               may_lack_any(screen, &account_record)) {
+        report(screen, *data,
+               "is applied even to the last admin, because a lost account may have been another; "
+               "if none is left, use a new setup code");
+        *data = encode_without_admin_roles(screen, command, change);
+    } else if (find_hidden(screen, &command, &channel_id)) {
+        report(screen, *data,
+               "puts its channel into the trash, because its sender may have created it; to keep "
+               "the channel, restore it before the trash deletes it");
+        *data = encode_trashing(screen, &command, channel_id);
+    }
+    return screen->rc;
+}
+
+int log_screen_take_refusal(struct log_screen *screen, struct bytes data,
+                            enum command_outcome outcome)
+{
+    struct command command;
+    struct record_key key;
+    if (outcome == COMMAND_REFUSED || command_decode(data, &command) != 0) {
+        return 0; /* invalid in any state */
+    }
+    if ((outcome == COMMAND_FORBIDDEN || outcome == COMMAND_CHANNEL_NOT_FOUND) &&
+        find_revoked(screen, &command, &key)) {
+        report(screen, data, "removes its member, because its sender may have owned the channel");
+        return screen->rc != 0 ? screen->rc : add_key(&screen->revoked, key);
+    }
+    report(screen, data, "is refused; repeat it if it had succeeded");
+    return screen->rc;
+}

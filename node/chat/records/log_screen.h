@@ -1,0 +1,49 @@
+/* Keeps the end of the log from widening anybody's access in a store that has lost records.
+ *
+ * The log has commands, but not their results. Without a record, a grant that was refused may
+ * succeed, and a revocation that succeeded may be refused. Apply must not know of this, because
+ * every release has to get the same result from a command. So the entries are screened around it.
+ */
+#ifndef RAFTOGRAM_CHAT_LOG_SCREEN_H
+#define RAFTOGRAM_CHAT_LOG_SCREEN_H
+
+#include "chat/chat.h"
+#include "chat/records/record.h"
+
+struct log_screen_keys {
+    struct record_key *items;
+    size_t count;
+    size_t capacity;
+};
+
+/* Starts zeroed. The caller sets the first three members. */
+struct log_screen {
+    void (*report)(void *context, struct bytes line);
+    void *context;
+    bool has_unnamed_losses; /* any record may be lost */
+
+    struct log_screen_keys lost;
+    struct log_screen_keys revoked; /* what refused removals would have removed */
+    struct chat *chat;
+    uint64_t index; /* these two: of the current entry */
+    struct buf replacement;
+    int rc;
+};
+
+void log_screen_finish(struct log_screen *screen);
+/* Takes the key of a damaged record that was not corrected. Errors: ERR_NOMEM. */
+int log_screen_note_loss(struct log_screen *screen, struct bytes key);
+bool log_screen_is_needed(const struct log_screen *screen);
+
+/* These report each entry whose effect may differ from the original one. All earlier entries must
+ * be published. Errors: ERR_NOMEM, those of the store. */
+
+/* May replace the next entry's data, until the next call. Without data, the entry is a no-op. */
+int log_screen_entry(struct log_screen *screen, struct chat *chat, struct bytes *data);
+/* For that entry, if apply has refused it. */
+int log_screen_take_refusal(struct log_screen *screen, struct bytes data,
+                            enum command_outcome outcome);
+/* Call it after the last flush, and before checker_repair_after_log(). */
+int log_screen_remove_revoked(const struct log_screen *screen, struct store *store);
+
+#endif

@@ -1,0 +1,244 @@
+// -salvage -skip-damaged: the end of the log gives nobody more access than it did with the lost records.
+// Long: it salvages and restores a node for each kind of command.
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, afterEach, before, beforeEach, test } from 'node:test';
+import { bearer, outcomeOf } from '../lib/accounts.mjs';
+import { runDaemon, until } from '../lib/cluster.mjs';
+import { ctl } from '../lib/ctl.mjs';
+import { PASSWORD } from '../lib/logins.mjs';
+import { SignOnTeam } from '../lib/sign_on.mjs';
+
+const PAGE_BYTES = 4096;
+const ROLES = `    talker: {channels: {"*": [read, send, create]}, conversations: [create]}
+    boss: {channels: {"*": [read, send, create, manage]}, conversations: [manage], cluster: [users, operate]}`;
+
+let site;
+let cluster;
+let node;
+let healthy; // a copy of the data_dir
+const people = {};
+const ids = {};
+
+const call = (who, method, request) => site.team.connect(node, people[who] ?? {}, method, request);
+const outcome = (...args) => outcomeOf(call(...args));
+const signOn = (sub) => site.browser().logIn({ sub, preferred_username: sub });
+const userOf = async (userId) => (await call('boss', 'GetUsers', { userIds: [userId] })).users[0];
+const enable = (userId) => outcome('boss', 'SetDisabled', { userId, isDisabled: false });
+const canRead = async (who, channelId) => await outcome(who, 'ReadHistory', { channelId }) === 'OK';
+
+// Records, by the size of their keys, their tag and their end.
+const account = (id) => ({ size: 3 + id.length, tag: 'au', end: id });
+const member = (id) => ({ size: 23, tag: 'pm', end: createHash('sha256').update(id).digest().subarray(0, 12) });
+const CONVERSATIONS = { size: 11, tag: 'pc' };
+const IDENTITIES = { size: 35, tag: 'ax' };
+const HASH_KEY = { size: 3, tag: 'ak' };
+
+function damage(bytes, { size, tag, end = '', isWholePage = false }) {
+  const start = Buffer.from(`${String.fromCharCode(size)}\0\0${tag}`);
+  for (let at = bytes.indexOf(start); at >= 0; at = bytes.indexOf(start, at + 1)) {
+    const [page, value] = [at & -PAGE_BYTES, at + 2 + size];
+    const isInLeaf = bytes.readUInt16LE(page + 10) === 2;
+    if (!isInLeaf || !bytes.subarray(value - end.length, value).equals(Buffer.from(end))) continue;
+    for (const i of [3, 4]) bytes[value + i] ^= 4;
+    if (isWholePage) bytes.fill(0, page, page + PAGE_BYTES);
+  }
+  return bytes;
+}
+
+async function serve() {
+  await cluster.ready(cluster.startNode(0));
+  await node.process.event('provider_keys_fetched');
+}
+
+// Leaves the test's commands only in the log, and serves what a salvage makes of that. Resolves to the report.
+async function lose(records) {
+  const out = join(cluster.dir, 'backup');
+  await cluster.stopNode(0);
+  writeFileSync(join(node.dataDir, 'store/data.mdb'), damage(readFileSync(join(healthy, 'store/data.mdb')), records));
+  rmSync(out, { force: true });
+  const { code, stderr } = await runDaemon(['-config', node.configPath, '-salvage', out, '-skip-damaged']);
+  assert.equal(code, 3, stderr);
+  assert.equal((await ctl(['backup', 'verify', out])).stderr, '');
+  rmSync(node.dataDir, { recursive: true });
+  assert.equal((await runDaemon(['-config', node.configPath, '-restore', out, '-keep-credentials'])).code, 0);
+  await serve();
+  return stderr;
+}
+
+async function addPeople() {
+  people.boss = bearer(site.team.issuer.token('boss', ['boss']));
+  for (const id of ['ann', 'bob', 'cyd', 'gus']) people[id] = await site.team.join(id, ['talker']);
+  people.adm = await site.team.join('adm', ['admin']);
+  await call('boss', 'SetGuest', { userId: 'gus', isGuest: true });
+  for (const sub of ['dis', 'eve', 'sam']) await signOn(sub);
+  await call('boss', 'LinkIdentity', { userId: 'dis', subject: 'second' });
+  await call('boss', 'ImportUser', { sourceKey: 'u', userId: 'ivy' });
+  for (const userId of ['dis', 'eve', 'ivy']) await call('boss', 'SetDisabled', { userId, isDisabled: true });
+  for (const userId of ['eve', 'ivy']) await until('the erasure', async () => !(await call('boss', 'EraseUser', { userId })).isErasing);
+}
+
+async function addChannels() {
+  for (const name of ['pair', 'late', 'archived', 'passed']) {
+    ids[name] = (await call('ann', 'CreatePrivateChannel', { name, memberIds: ['bob'] })).channel.channelId;
+    await call('ann', 'SendMessage', { channelId: ids[name], payload: btoa('secret') });
+  }
+  await call('boss', 'AddChannelMembers', { channelId: ids.late, userIds: ['cyd'] });
+  await call('ann', 'SetChannelOwner', { channelId: ids.passed, userId: 'bob' });
+  for (const channelId of ['shared', 'closed']) await call('ann', 'CreateChannel', { channelId });
+  await call('boss', 'AddChannelMembers', { channelId: 'shared', userIds: ['gus'] });
+  for (const channelId of [ids.archived, 'closed']) await call('ann', 'ArchiveChannel', { channelId, isArchived: true });
+}
+
+before(async () => {
+  site = await SignOnTeam.start({ size: 1, auth: ROLES });
+  ({ cluster } = site.team);
+  [node] = cluster.nodes;
+  await addPeople();
+  await addChannels();
+  await call('boss', 'Compact');
+  await cluster.stopNode(0);
+  healthy = join(cluster.dir, 'healthy');
+  cpSync(node.dataDir, healthy, { recursive: true, filter: (path) => !path.endsWith('reserve') });
+});
+
+beforeEach(async () => {
+  rmSync(node.dataDir, { recursive: true });
+  cpSync(healthy, node.dataDir, { recursive: true });
+  await serve();
+});
+
+afterEach(async () => {
+  if (node.process.isRunning) await cluster.kill(0);
+  cluster.closeClients();
+});
+
+after(() => site.destroy());
+
+for (const [what, records, sub] of [
+  ['an account with two identities', account('dis'), 'second'], ['an identity', IDENTITIES, 'second'], ['the key of erased identities', HASH_KEY, 'eve'],
+]) {
+  test(`a refused login creates no account after the loss of ${what}`, async () => {
+    await enable('sso:newcomers');
+    assert.equal((await signOn(sub)).status, 403);
+    await lose(records);
+    assert.equal((await signOn(sub)).status, 403);
+  });
+}
+
+test('a login that is the only entry creates no account either, and is named', async () => {
+  assert.equal((await signOn('second')).status, 403);
+  const report = await lose(account('dis'));
+  assert.equal((await signOn('second')).status, 403);
+  assert.match(report, /entry \d+ is left out.*operation=enrol/);
+});
+
+test('the identity of a disabled person is not linked to another account', async () => {
+  assert.match(await outcome('boss', 'LinkIdentity', { userId: 'cyd', subject: 'second' }), /IDENTITY_TAKEN/);
+  await lose(account('dis'));
+  assert.equal((await signOn('second')).status, 403);
+});
+
+test('an erased account is not enabled', async () => {
+  assert.notEqual(await enable('eve'), 'OK');
+  await lose(account('eve'));
+  assert.equal((await userOf('eve')).isDisabled, true);
+});
+
+test('an import does not bring an erased person back', async () => {
+  await call('boss', 'ImportUser', { sourceKey: 'u', userId: 'ivy' });
+  await lose(HASH_KEY);
+  assert.equal(await userOf('ivy2'), undefined);
+});
+
+test('a used reset link stays used', async () => {
+  const { code } = await call('boss', 'CreateInvite', { userId: 'cyd' });
+  await call('nobody', 'Register', { code, password: PASSWORD });
+  await lose(account('cyd'));
+  assert.equal(await enable('cyd'), 'OK');
+  assert.match(await outcome('nobody', 'Register', { code, password: PASSWORD }), /INVITE_INVALID/);
+});
+
+test('the sessions that a new password has ended stay ended', async () => {
+  people.other = bearer((await call('nobody', 'Login', { userId: 'cyd', password: PASSWORD })).token);
+  await call('other', 'ChangePassword', { oldPassword: PASSWORD, newPassword: `new ${PASSWORD}` });
+  const report = await lose(account('cyd'));
+  assert.equal(await enable('cyd'), 'OK');
+  assert.match(await outcome('cyd', 'WhoAmI'), /^UNAUTHENTICATED/);
+  assert.match(report, /entry \d+ is refused.*operation=set_password/);
+});
+
+test('nobody registers the id of an account on a lost page', async () => {
+  const { code } = await call('boss', 'CreateInvite');
+  assert.match(await outcome('nobody', 'Register', { code, userId: 'sam', password: PASSWORD }), /USER_EXISTS/);
+  await lose({ ...account('sam'), isWholePage: true });
+  assert.match(await outcome('nobody', 'Login', { userId: 'sam', password: PASSWORD }), /LOGIN_FAILED/);
+});
+
+for (const [method, request] of [['SetDisabled', { isDisabled: true }], ['SetRoles', { roles: ['member'] }], ['SetGuest', { isGuest: true }]]) {
+  test(`${method} demotes an admin, though the other one is lost`, async () => {
+    await call('boss', method, { userId: 'adm', ...request });
+    await lose(account('root'));
+    assert.match(await outcome('adm', 'CreateInvite'), /^(UNAUTHENTICATED|PERMISSION_DENIED)/);
+  });
+}
+
+test('a member does not take the channel of a lost account', async () => {
+  const takeOver = () => outcome('bob', 'SetChannelOwner', { channelId: ids.pair, userId: 'bob' });
+  assert.match(await takeOver(), /^PERMISSION_DENIED/);
+  await lose(account('ann'));
+  await enable('ann');
+  assert.match(await takeOver(), /^PERMISSION_DENIED/);
+});
+
+test('a lost member who was added twice does not get the earlier history', async () => {
+  await call('ann', 'AddChannelMembers', { channelId: ids.late, userIds: ['cyd'] });
+  const seesSecret = async () => await canRead('cyd', ids.late) &&
+    (await call('cyd', 'ReadHistory', { channelId: ids.late })).messages.some(({ payload }) => payload === btoa('secret'));
+  assert.equal(await seesSecret(), false);
+  await lose(member('cyd'));
+  assert.equal(await seesSecret(), false);
+});
+
+test('nobody is added to a channel that was archived', async () => {
+  assert.match(await outcome('ann', 'AddChannelMembers', { channelId: ids.archived, userIds: ['cyd'] }), /ARCHIVED/);
+  assert.match(await outcome('boss', 'AddChannelMembers', { channelId: 'closed', userIds: ['gus'] }), /ARCHIVED/);
+  await lose(CONVERSATIONS);
+  assert.deepEqual([await canRead('cyd', ids.archived), await canRead('gus', 'closed')], [false, false]);
+});
+
+test('those whom a lost owner has removed stay out, and the channel stays', async () => {
+  for (const channelId of [ids.pair, ids.late]) await call('ann', 'RemoveChannelMember', { channelId, userId: 'bob' });
+  assert.notEqual(await outcome('bob', 'AddChannelMembers', { channelId: ids.pair, userIds: ['cyd'] }), 'OK');
+  await lose(member('ann'));
+  assert.deepEqual([await canRead('bob', ids.pair), await canRead('bob', ids.late), await canRead('cyd', ids.pair)], [false, false, false]);
+  assert.ok(await canRead('cyd', ids.late));
+  await call('boss', 'AddChannelMembers', { channelId: ids.pair, userIds: ['ann'] });
+});
+
+test('removed members and guests stay out when it is lost who owned the channel', async () => {
+  await call('bob', 'RemoveChannelMember', { channelId: ids.passed, userId: 'ann' });
+  await call('ann', 'RemoveChannelMember', { channelId: 'shared', userId: 'gus' });
+  assert.notEqual(await outcome('cyd', 'RemoveChannelMember', { channelId: ids.pair, userId: 'bob' }), 'OK');
+  await lose(CONVERSATIONS);
+  assert.deepEqual([await canRead('ann', ids.passed), await canRead('gus', 'shared'), await canRead('bob', ids.pair)], [false, false, true]);
+});
+
+test('a channel that its lost creator has hidden is not public again', async () => {
+  await call('ann', 'MakeChannelPrivate', { channelId: 'shared', memberIds: ['bob'] });
+  await call('ann', 'TrashChannel', { channelId: 'closed' });
+  const report = await lose(CONVERSATIONS);
+  assert.deepEqual([await canRead('cyd', 'shared'), await canRead('cyd', 'closed')], [false, false]);
+  assert.match(report, /into the trash.*"shared"/);
+  await call('boss', 'RestoreChannel', { channelId: 'shared' });
+});
+
+test('commands that the loss does not concern are applied', async () => {
+  people.new = bearer((await signOn('new')).token);
+  await call('ann', 'AddChannelMembers', { channelId: ids.pair, userIds: ['cyd'] });
+  await enable('dis');
+  assert.doesNotMatch(await lose(account('sam')), /log: entry/);
+  assert.deepEqual([await outcome('new', 'WhoAmI'), await canRead('cyd', ids.pair), (await signOn('second')).status], ['OK', true, 200]);
+});
