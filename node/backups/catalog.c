@@ -83,7 +83,7 @@ struct backups_entry run_describe(const struct run *run)
                                   .index = run->log_index,
                                   .state_hash = run->state_hash,
                                   .is_damaged = run->has[RUN_DAMAGED],
-                                  .is_foreign = run->is_foreign != 0,
+                                  .is_foreign = (run->flags & RUN_IS_FOREIGN) != 0,
                                   .is_unrepaired =
                                       run->has[RUN_DAMAGED] && run->has[RUN_UNREPAIRED],
                                   .is_encrypted = run->is_encrypted,
@@ -106,7 +106,7 @@ void run_write_key(const struct backups *backups, const struct run *run, enum ru
         (void)snprintf(details, sizeof(details), "%s-%s", id, other);
     } else if (part == RUN_DONE) {
         (void)snprintf(details, sizeof(details), "%012" PRIx64 "-%016" PRIx64 "-%016" PRIx64 "-%x",
-                       run->unix_ms, run->log_index, run->state_hash, (unsigned)run->is_foreign);
+                       run->unix_ms, run->log_index, run->state_hash, (unsigned)run->flags);
     }
     run_write_id(run->id, id);
     (void)snprintf(name, sizeof(name), "v%d-%s-%.16s%s%s",
@@ -154,7 +154,7 @@ static bool take_details(const char **text, enum run_part part, struct run *run)
         return take_id(text, &run->label) && take_id(text, &run->epoch) && run->epoch <= run->id;
     case RUN_DONE:
         return take_number(text, 12, &run->unix_ms) && take_number(text, 16, &run->log_index) &&
-               take_number(text, 16, &run->state_hash) && take_number(text, 1, &run->is_foreign);
+               take_number(text, 16, &run->state_hash) && take_number(text, 1, &run->flags);
     default:
         return true;
     }
@@ -244,7 +244,7 @@ static void merge_parts(struct catalog *catalog)
         run->unix_ms |= part->unix_ms;
         run->log_index |= part->log_index;
         run->state_hash |= part->state_hash;
-        run->is_foreign |= part->is_foreign;
+        run->flags |= part->flags;
     }
     catalog->count = (size_t)(run - catalog->runs) + 1;
 }
@@ -259,6 +259,9 @@ void catalog_find_histories(struct catalog *catalog)
             continue;
         }
         catalog->epoch = runs[i].epoch > catalog->epoch ? runs[i].epoch : catalog->epoch;
+        if (!runs[i].has[RUN_ORIGIN] && (runs[i].flags & RUN_HAS_LABEL) != 0) {
+            runs[i].label = runs[i].id;
+        }
         runs[i].history = runs[i].id < catalog->epoch ? 0 : runs[i].label;
         runs[i].is_head = true;
         for (size_t k = i + 1; k < catalog->count && runs[i].is_head; k++) {

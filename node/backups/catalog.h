@@ -19,6 +19,12 @@ enum run_part {
  * costs no backup. */
 #define RUN_TWINS 2
 
+/* 0.2.0 takes any flag for the first. */
+enum run_flag {
+    RUN_IS_FOREIGN = 1,
+    RUN_HAS_LABEL = 2, /* so that it stays out of the first history if its origin is lost */
+};
+
 struct run {
     uint64_t id; /* a serial number, and 32 random bits below it */
     bool is_encrypted;
@@ -31,7 +37,7 @@ struct run {
     uint64_t unix_ms; /* these four: of RUN_DONE */
     uint64_t log_index;
     uint64_t state_hash; /* 0 if it is encrypted */
-    uint64_t is_foreign;
+    uint64_t flags;
     uint64_t history; /* its label, or 0 if that is void */
     bool is_head;     /* the newest backup of that history */
     bool is_unlisted; /* `has` only pretends its claim and RUN_DONE: see index_read_catalog() */

@@ -232,6 +232,9 @@ static int check_head(const struct choice *choice, const struct run *head, enum 
     struct origin origin;
     int rc = origin_read(choice->backups, head, &origin);
     rc = rc == 0 ? check_backup(choice, head, &origin, out) : rc;
+    if (!origin.is_known && head->history == head->id && head != choice->last) {
+        *out = FIT_NONE; /* its history has nothing else to compare with */
+    }
     for (size_t i = (size_t)(head - choice->catalog->runs);
          rc == 0 && !origin.is_known && i-- > 0;) {
         const struct run *run = &choice->catalog->runs[i];

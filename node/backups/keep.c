@@ -24,7 +24,7 @@ static bool view_has(const struct view *view, size_t place)
     const struct run *run = &view->catalog->runs[place];
     return run_is_backup(run) && run->history == view->history &&
            !(view->only_intact && run->has[RUN_DAMAGED]) &&
-           !(view->only_own && run->is_foreign != 0);
+           !(view->only_own && (run->flags & RUN_IS_FOREIGN) != 0);
 }
 
 static uint64_t period_of(const struct rule *rule, const struct run *run)

@@ -46,7 +46,7 @@ int part_seal(const struct backups *backups, const struct run *run, enum run_par
     if (backups->key != NULL) {
         buf_append_u64(data, run->unix_ms);
         buf_append_u64(data, run->log_index);
-        buf_append_u64(data, run->is_foreign);
+        buf_append_u64(data, run->flags);
     }
     digest_part(backups, run, part, buf_bytes(data), digest);
     buf_append(data, digest, sizeof(digest));
@@ -79,7 +79,7 @@ static int open_part(const struct backups *backups, struct run *run, enum run_pa
         const uint8_t *done = data->data + size - done_bytes;
         run->unix_ms = load_u64(done);
         run->log_index = load_u64(done + sizeof(uint64_t));
-        run->is_foreign = load_u64(done + 2 * sizeof(uint64_t));
+        run->flags = load_u64(done + 2 * sizeof(uint64_t));
     }
     digest_part(backups, run, part, (struct bytes){data->data, size}, digest);
     if (CRYPTO_memcmp(digest, data->data + size, sizeof(digest)) != 0) {

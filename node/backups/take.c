@@ -106,7 +106,8 @@ static int publish(struct take *take)
     take->run.unix_ms = (uint64_t)(unix_ms < 0 ? 0 : unix_ms < TIME_MS_MAX ? unix_ms : TIME_MS_MAX);
     take->run.log_index = take->writer.index.head.meta.applied_index;
     take->run.state_hash = take->run.is_encrypted ? 0 : take->writer.index.head.state_hash;
-    take->run.is_foreign = take->source->is_foreign;
+    take->run.flags = (take->source->is_foreign ? RUN_IS_FOREIGN : 0) |
+                      (take->run.label != 0 ? RUN_HAS_LABEL : 0);
     take->may_be_listed = true;
     int rc = write_index(take);
     if (rc == 0) {
@@ -122,7 +123,8 @@ static bool is_base_enough(const struct take *take)
 {
     const struct run *base = &take->base;
     const bool is_continued = take->run.label == base->history && take->run.epoch != take->run.id;
-    const bool is_own = is_continued && (take->source->is_foreign || base->is_foreign == 0);
+    const bool is_own =
+        is_continued && (take->source->is_foreign || (base->flags & RUN_IS_FOREIGN) == 0);
     const bool is_past = (int64_t)base->unix_ms - BACKUPS_CLOCK_SKEW_MS <= take->source->unix_ms;
     return writer_is_unchanged(&take->writer) && !take->has_leftovers && is_own && is_past;
 }

@@ -379,6 +379,16 @@ static void test_a_single_voter_does_not_prune_a_copy_without_an_origin(void **s
     assert_int_equal(try_restore(&taken.backup), 0);
 }
 
+static void test_several_voters_do_not_prune_a_copy_without_an_origin(void **state)
+{
+    struct backups_taken shared, taken = branch(&shared);
+    lose_origins(&taken);
+    remember(&bench.nodes[0], &shared, &taken);
+    change(&bench.nodes[0], 50, 20);
+    take_and_prune(&bench.nodes[0]);
+    assert_int_equal(try_restore(&taken.backup), 0);
+}
+
 static void test_a_backup_without_an_origin_stays_while_there_are_two_histories(void **state)
 {
     struct backups_taken shared, taken = branch(&shared);
@@ -441,6 +451,7 @@ int main(void)
         TEST(test_a_history_is_not_continued_because_its_witnesses_have_expired),
         TEST(test_a_copy_that_loses_its_origin_does_not_prune_the_original),
         TEST(test_a_single_voter_does_not_prune_a_copy_without_an_origin),
+        TEST(test_several_voters_do_not_prune_a_copy_without_an_origin),
         TEST(test_a_backup_without_an_origin_stays_while_there_are_two_histories),
         TEST(test_a_lost_origin_begins_no_history),
         TEST(test_an_idle_single_voter_continues_the_series_on_its_former_disk),

@@ -416,7 +416,7 @@ static void assert_keeps(struct backups_keep keep, const int *days, const char *
             .has = {[RUN_CLAIM] = true, [RUN_DONE] = true, [RUN_DAMAGED] = kinds[i] == 'd'},
             .is_head = i + 1 == catalog.count,
             .unix_ms = (uint64_t)(days[i] * DAY_MS) + i,
-            .is_foreign = kinds[i] == 'f'};
+            .flags = kinds[i] == 'f' ? RUN_IS_FOREIGN : 0};
     }
     keep_choose(&catalog, &keep, is_kept);
     for (size_t i = 0; i < catalog.count; i++) {
