@@ -3,6 +3,7 @@
 
 #include "backups/series_session.h"
 #include "base/clock.h"
+#include "base/errors.h"
 #include "cli/complain.h"
 #include "cli/prompt.h"
 
@@ -16,24 +17,25 @@ enum relation { RELATION_NONE, RELATION_UNKNOWN, RELATION_CERTAIN };
 struct pruning {
     struct series_session *session;
     struct backups_keep keep;
-    bool has_lineage;                              /* of the chosen series */
+    bool is_empty;                                 /* the chosen series has nothing to lose */
     enum relation relations[BACKUPS_CLUSTERS_MAX]; /* of each other series to the chosen one */
 };
 
-static bool read_lineage(struct series_session *session, const struct series_info *info,
-                         uint64_t *out)
+static int read_lineage(struct series_session *session, const struct series_info *info,
+                        uint64_t *out)
 {
     backups_select(session->backups, info->series.id);
     const int rc = backups_read_lineage(session->backups, out);
     backups_select(session->backups, session->chosen->series.id);
-    return rc == 0;
+    return rc;
 }
 
 static void find_relations(struct pruning *pruning)
 {
     struct series_session *session = pruning->session;
     uint64_t own = 0, other = 0;
-    pruning->has_lineage = session->all_count > 1 && read_lineage(session, session->chosen, &own);
+    const int rc = read_lineage(session, session->chosen, &own);
+    pruning->is_empty = rc == ERR_NOT_FOUND;
     for (size_t i = 0; i < session->all_count; i++) {
         const struct series_info *info = &session->all[i];
         if (info == session->chosen) {
@@ -41,7 +43,7 @@ static void find_relations(struct pruning *pruning)
         }
         if (series_share_cluster(info, session->chosen)) {
             pruning->relations[i] = RELATION_CERTAIN;
-        } else if (pruning->has_lineage && read_lineage(session, info, &other)) {
+        } else if (rc == 0 && read_lineage(session, info, &other) == 0) {
             pruning->relations[i] = own == other ? RELATION_CERTAIN : RELATION_NONE;
         } else {
             pruning->relations[i] = RELATION_UNKNOWN;
@@ -72,11 +74,7 @@ static const struct series_info *find_successor(const struct pruning *pruning)
     }
     for (size_t i = 0; i < session->all_count; i++) {
         const struct series_info *info = &session->all[i];
-        /* Only a former series may be unreadable, since its key is not needed. A restore continues
-         * the log, so a shorter one may be that of a new and empty cluster. */
-        const bool is_likely = pruning->relations[i] == RELATION_UNKNOWN && !pruning->has_lineage &&
-                               info->index >= session->chosen->index;
-        const bool is_related = pruning->relations[i] == RELATION_CERTAIN || is_likely;
+        const bool is_related = pruning->relations[i] == RELATION_CERTAIN || pruning->is_empty;
         if (is_related && !info->has_other_key && info->intact_ms > last_ms) {
             return info;
         }
@@ -93,20 +91,23 @@ static int decide_end(const struct pruning *pruning, bool *ends)
     for (size_t i = 0; i < session->count; i++) {
         is_meant &= may_be_earlier(pruning, session->entries[i].unix_ms);
     }
+    if (is_meant && session->count == 0 && !pruning->is_empty) {
+        complain("%s lists no backup: its first is unfinished, or its empty files are lost, which "
+                 "raftogramctl backup verify repairs. If you need nothing of it, delete its folder "
+                 "yourself",
+                 session->cluster_id);
+        return EXIT_REFUSED;
+    }
     const struct series_info *successor = is_meant ? find_successor(pruning) : NULL;
     const bool has_yes = (arguments->options & OPTION(YES)) != 0;
     if (is_meant && has_yes && successor == NULL) {
-        complain(
-            "%s is no former series: none here has a later intact backup of the same chat "
-            "for this configuration's key. Run raftogramctl backup now first, or leave out -yes",
-            session->cluster_id);
+        complain("%s is no former series: none here has a later intact backup of the same chat "
+                 "for this configuration's key. Run raftogramctl backup now first, or leave out "
+                 "-yes. If it is another chat's, delete its folder yourself",
+                 session->cluster_id);
         return EXIT_REFUSED;
     }
     *ends = successor != NULL && (has_yes || prompt_is_attended(arguments));
-    if (*ends && pruning->relations[successor - session->all] == RELATION_UNKNOWN) {
-        complain("%s cannot be read, so it is not certain that %s has the same chat",
-                 session->cluster_id, successor->id);
-    }
     if (*ends && !has_yes) {
         complain("this removes the series %s for good, with its newest backup; %s has later ones",
                  session->cluster_id, successor->id);

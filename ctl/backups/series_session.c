@@ -70,7 +70,6 @@ static int examine(struct series_session *session, struct series_info *info)
         info->newest_ms = entry->unix_ms;
         info->intact_ms =
             entry->is_damaged || entry->unix_ms > future_ms ? info->intact_ms : entry->unix_ms;
-        info->index = entry->index;
         info->is_encrypted = entry->is_encrypted;
         info->is_candidate |= wanted == NULL || strcmp(entry->id, wanted) == 0;
     }

@@ -13,7 +13,6 @@ struct series_info {
     int64_t oldest_ms; /* these two: in the order of the backups */
     int64_t newest_ms;
     int64_t intact_ms; /* of the newest intact backup whose date is not in the future; 0: none */
-    uint64_t index;    /* of the newest backup */
     bool is_encrypted;
     bool has_other_key; /* than the configuration; having none counts as one */
     bool is_candidate;  /* it has a backup that the command may mean */

@@ -89,8 +89,8 @@ int backups_list(struct backups *backups, struct backups_entry **out, size_t *co
 /* The same, and reads the origin of each backup, or only of the heads if there are several. */
 int backups_list_origins(struct backups *backups, bool only_heads, struct backups_entry **out,
                          size_t *count);
-/* Gives a number that is the same for a cluster and those restored from it. Errors: ERR_NOT_FOUND
- * (no index can be read). */
+/* Gives a number that is the same for a cluster and those restored from it. Needs no key.
+ * Errors: ERR_NOT_FOUND (the series has no backup, listed or not, and no unfinished run). */
 int backups_read_lineage(struct backups *backups, uint64_t *out);
 
 /* What a node knows of its own history. May be zeroed. */

@@ -81,7 +81,7 @@ struct backups_entry run_describe(const struct run *run)
 {
     struct backups_entry entry = {.unix_ms = (int64_t)run->unix_ms,
                                   .index = run->log_index,
-                                  .state_hash = run->state_hash,
+                                  .state_hash = run->is_encrypted ? 0 : run->state_hash,
                                   .is_damaged = run->has[RUN_DAMAGED],
                                   .is_foreign = (run->flags & RUN_IS_FOREIGN) != 0,
                                   .is_unrepaired =

@@ -36,7 +36,7 @@ struct run {
     uint64_t epoch;   /* of the origin: the labels of runs before this one are void */
     uint64_t unix_ms; /* these four: of RUN_DONE */
     uint64_t log_index;
-    uint64_t state_hash; /* 0 if it is encrypted */
+    uint64_t state_hash; /* if it is encrypted, its index_lineage() instead */
     uint64_t flags;
     uint64_t history; /* its label, or 0 if that is void */
     bool is_head;     /* the newest backup of that history */

@@ -3,6 +3,7 @@
 
 #include "base/bytes_reader.h"
 #include "base/errors.h"
+#include "base/sha256.h"
 
 #include <assert.h>
 #include <stddef.h>
@@ -163,6 +164,14 @@ int index_read_catalog(struct backups *backups, struct catalog *catalog)
     }
     catalog_find_histories(catalog);
     return rc;
+}
+
+/* A restore keeps the secret of the client ids. */
+uint64_t index_lineage(const struct index *index)
+{
+    uint8_t digest[KEY_DIGEST_BYTES];
+    sha256((struct bytes){&index->head.meta.secret, sizeof(index->head.meta.secret)}, digest);
+    return load_u64(digest) | 1;
 }
 
 void index_finish(struct index *index)

@@ -22,6 +22,8 @@ int index_decode(struct bytes data, struct index *out);
 int index_read(struct backups *backups, const struct run *run, struct index *out);
 /* As catalog_read(), but follows backups_accept_unlisted(). */
 int index_read_catalog(struct backups *backups, struct catalog *catalog);
+/* The same for a cluster and those restored from it, and never 0. It reveals nothing else. */
+uint64_t index_lineage(const struct index *index);
 void index_finish(struct index *index);
 
 #endif

@@ -1,7 +1,6 @@
 /* What a series has, for the callers of this module. */
 #include "backups/history.h"
 #include "backups/index.h"
-#include "base/checksum.h"
 #include "base/errors.h"
 
 #include <stdlib.h>
@@ -82,19 +81,29 @@ int backups_list_origins(struct backups *backups, bool only_heads, struct backup
     return list(backups, only_heads ? ORIGINS_OF_HEADS : ORIGINS_ALL, out, count);
 }
 
-/* A restore keeps the secret of the client ids. */
 static int find_lineage(struct backups *backups, const struct catalog *catalog, uint64_t *out)
 {
-    int rc = ERR_CORRUPT;
-    for (size_t i = catalog->count; i-- > 0 && rc == ERR_CORRUPT;) {
+    int rc = ERR_NOT_FOUND;
+    for (size_t i = catalog->count; i-- > 0;) {
+        const struct run *run = &catalog->runs[i];
+        if (!run->has[RUN_INDEX] && !run->has[RUN_CLAIM]) {
+            continue;
+        }
+        if (run->is_encrypted && backups->key == NULL && run->state_hash != 0) {
+            *out = run->state_hash;
+            return 0;
+        }
         struct index index = {0};
-        rc = index_read(backups, &catalog->runs[i], &index);
+        rc = index_read(backups, run, &index);
         if (rc == 0) {
-            *out = checksum64(&index.head.meta.secret, sizeof(index.head.meta.secret));
+            *out = index_lineage(&index);
         }
         index_finish(&index);
+        if (rc != ERR_CORRUPT && rc != ERR_ACCESS) {
+            break;
+        }
     }
-    return rc == ERR_CORRUPT || rc == ERR_ACCESS ? ERR_NOT_FOUND : rc;
+    return rc;
 }
 
 int backups_read_lineage(struct backups *backups, uint64_t *out)

@@ -14,7 +14,9 @@ static void digest_part(const struct backups *backups, const struct run *run, en
 {
     char names[2][KEY_BYTES];
     run_write_key(backups, run, part, 0, names[0]);
-    run_write_key(backups, run, RUN_DONE, 0, names[1]);
+    struct run dated = *run;
+    dated.state_hash = 0; /* so that the part can be checked without RUN_DONE */
+    run_write_key(backups, &dated, RUN_DONE, 0, names[1]);
     uint8_t context[2][KEY_DIGEST_BYTES];
     for (size_t i = 0; i < 2; i++) {
         sha256(bytes_of_text(names[i]), context[i]);

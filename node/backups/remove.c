@@ -14,14 +14,27 @@ struct removal {
     struct backups_pruned result;
 };
 
-/* So that an interrupted removal lists no backup that lacks its data. */
-static int remove_claims(struct removal *removal)
+/* With `keeps_newest`, that backup stays listed, as a damaged one. It tells whose data an
+ * interrupted removal has left, and from when. */
+static int remove_backups(struct removal *removal, bool keeps_newest)
 {
+    struct backups *backups = removal->backups;
     struct catalog catalog = {0};
-    int rc = catalog_read(removal->backups, &catalog);
+    int rc = catalog_read(backups, &catalog);
+    const struct run *kept = rc == 0 && keeps_newest ? catalog_newest(&catalog) : NULL;
     for (size_t i = 0; rc == 0 && i < catalog.count; i++) {
-        removal->result.removed_count += run_is_backup(&catalog.runs[i]);
-        rc = run_unmark(removal->backups, &catalog.runs[i], RUN_CLAIM);
+        const struct run *run = &catalog.runs[i];
+        if (run != kept && (run->has[RUN_CLAIM] || run->has[RUN_INDEX])) {
+            removal->result.removed_count += run_is_backup(run);
+            removal->result.freed_bytes +=
+                (uint64_t)run->sizes[RUN_INDEX][0] + run->sizes[RUN_INDEX][1];
+            run_add_keys(backups, run, RUN_CLAIM, &removal->batch);
+            run_add_keys(backups, run, RUN_INDEX, &removal->batch);
+            rc = series_remove(backups, &removal->batch);
+        }
+    }
+    if (rc == 0 && kept != NULL && run_mark(backups, kept, RUN_DAMAGED) != 0) {
+        backups->errand.error[0] = '\0'; /* a full destination must not prevent the removal */
     }
     catalog_finish(&catalog);
     return rc;
@@ -83,10 +96,12 @@ int backups_remove_series(struct backups *backups, struct backups_pruned *out)
     if (rc != 0) {
         return series_end(backups, rc);
     }
-    rc = remove_claims(&removal);
     for (size_t i = 0; rc == 0 && i < sizeof(folders) / sizeof(folders[0]); i++) {
         removal.folder = folders[i];
-        rc = empty_folder(&removal);
+        rc = remove_backups(&removal, i == 0);
+        if (rc == 0) {
+            rc = empty_folder(&removal);
+        }
     }
     series_unlock(backups);
     if (rc == 0 && backups->destination->ops->lock != NULL) {

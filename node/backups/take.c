@@ -105,7 +105,8 @@ static int publish(struct take *take)
     const int64_t unix_ms = take->source->unix_ms;
     take->run.unix_ms = (uint64_t)(unix_ms < 0 ? 0 : unix_ms < TIME_MS_MAX ? unix_ms : TIME_MS_MAX);
     take->run.log_index = take->writer.index.head.meta.applied_index;
-    take->run.state_hash = take->run.is_encrypted ? 0 : take->writer.index.head.state_hash;
+    take->run.state_hash = take->run.is_encrypted ? index_lineage(&take->writer.index)
+                                                  : take->writer.index.head.state_hash;
     take->run.flags = (take->source->is_foreign ? RUN_IS_FOREIGN : 0) |
                       (take->run.label != 0 ? RUN_HAS_LABEL : 0);
     take->may_be_listed = true;

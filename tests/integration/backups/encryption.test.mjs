@@ -19,10 +19,10 @@ const seriesOf = async (node) => (await ctl(['backup', 'series', '-addr', node.g
 const pruneArgs = (series, ...flags) => ['prune', '-cluster', series, '-before', new Date().toISOString(), ...flags];
 
 // Lists a backup in a series, without its contents.
-function addBackup(node, series, version, { unixMs = Date.now(), index = 0 } = {}) {
+function addBackup(node, series, version, unixMs = Date.now()) {
   const catalog = join(node.backups, series, 'catalog');
   const [time, zero] = [unixMs.toString(16).padStart(12, '0'), '0'.repeat(16)];
-  const paths = ['claim-00000000-00000000', `done-${time}-${index.toString(16).padStart(16, '0')}-${zero}-0`].map((part) => join(catalog, `v${version}-00000099-00000001-${part}`));
+  const paths = ['claim-00000000-00000000', 'index', `done-${time}-${zero}-${zero}-0`].map((part) => join(catalog, `v${version}-00000099-00000001-${part}`));
   mkdirSync(catalog, { recursive: true });
   for (const path of paths) writeFileSync(path, '');
   return paths;
@@ -86,12 +86,15 @@ test('with a key', needs(runs('age', '--version'), 'age is missing; ./do setup i
     for (const name of unreadable) addBackup(node, name, 2);
     assert.match((await offline(node, pruneArgs(current, '-yes'), { code: 1 })).stderr, /no former series/);
     for (const name of unreadable) rmSync(join(node.backups, name), { recursive: true });
-    addBackup(node, unreadable[0], 2, { unixMs: 1, index: 1000 }); // the lost chat, beside a node that was started empty
+    addBackup(node, unreadable[0], 2, 1); // the lost chat, beside a node that was started empty
     assert.match((await offline(node, pruneArgs(unreadable[0], '-yes'), { code: 1 })).stderr, /no former series/);
     assert.match((await offline(node, ['fetch', 'latest', file])).stderr, /ffff has backups of another cluster/);
     rmSync(join(node.backups, unreadable[0]), { recursive: true });
-    addBackup(node, unreadable[0], 2, { unixMs: 1, index: 1 });
-    assert.match((await offline(node, pruneArgs(unreadable[0], '-yes'))).stderr, /not certain/);
+    const [claim, index, done] = addBackup(node, unreadable[0], 2, 1);
+    for (const path of [claim, done]) rmSync(path);
+    assert.match((await offline(node, pruneArgs(unreadable[0], '-yes'), { code: 1 })).stderr, /lists no backup/);
+    rmSync(index); // as an interrupted removal leaves it
+    await offline(node, pruneArgs(unreadable[0], '-yes'));
     for (const former of [series, plain]) await offline(node, pruneArgs(former, '-yes'));
     assert.deepEqual(readdirSync(node.backups), [current]);
     await offline(node, ['fetch', 'latest', file, '-cluster', plain]);
@@ -122,6 +125,25 @@ test('prune -before fails while the series from before a restore is left, and as
   }
   await offline(node, pruneArgs(current));
   assert.equal(readdirSync(node.backups).length, 2);
+});
+
+test('prune knows the former series after an older backup is restored under a new key', needs(runs('age', '--version'), 'age is missing; ./do setup installs it'), async (t) => {
+  const keys = {};
+  const [cluster, node] = await create(t, keys, { prepare: (each) => run('age-keygen', ['-o', keys.key_file = `${each.backups}.key`]) });
+  const [former, file] = [await seriesOf(node), join(cluster.dir, 'fetched')];
+  await offline(node, ['fetch', await change(cluster, node), file]);
+  for (let i = 0; i < 30; i += 1) await cluster.client(node).send({ channelId: 'a', payload: randomBytes(8) });
+  await take(cluster, node);
+  await cluster.stopNode(0);
+  for (const path of [node.dataDir, keys.key_file]) rmSync(path, { recursive: true });
+  run('age-keygen', ['-o', keys.key_file]);
+  assert.equal((await runDaemon(['-config', node.configPath, '-restore', file])).code, 0);
+  await start(cluster);
+  await change(cluster, node);
+  const current = await seriesOf(node);
+  assert.match((await offline(node, pruneArgs(current), { code: 1 })).stderr, new RegExp(`${former} is from before a restore`));
+  await offline(node, pruneArgs(former, '-yes'));
+  assert.deepEqual(readdirSync(node.backups), [current]);
 });
 
 test('prune -before removes a backup with a date in the future, or fails', async (t) => {

@@ -246,6 +246,24 @@ static void test_the_public_key_forges_no_index_and_a_name_no_date(void **state)
     catalog_finish(&catalog);
 }
 
+static void test_an_interrupted_removal_leaves_the_lineage_with_the_data(void **state)
+{
+    struct node *node = start(2, 1, 10, false);
+    struct backups_pruned pruned;
+    bench.then = die;
+    for (int at = 0, rc = ERR_IO; rc != 0; at++) {
+        (void)take(bench.backups, node);
+        bench.countdown = at;
+        rc = backups_remove_series(bench.backups, &pruned);
+        bench.is_dead = false;
+        uint64_t lineage;
+        glob_t found = find("data/*");
+        assert_true(found.gl_pathc == 0 || backups_read_lineage(bench.other, &lineage) == 0);
+        globfree(&found);
+        assert_int_equal(backups_remove_series(bench.other, &pruned), 0);
+    }
+}
+
 /* ---- histories ---- */
 
 static size_t count_histories(void)
@@ -444,6 +462,7 @@ int main(void)
         TEST(test_the_slices_read_each_chunk_once),
         ENCRYPTED(test_the_digest_with_a_key_is_hmac),
         ENCRYPTED(test_the_public_key_forges_no_index_and_a_name_no_date),
+        TEST(test_an_interrupted_removal_leaves_the_lineage_with_the_data),
         TEST(test_trims_and_deletions_begin_no_history),
         TEST(test_a_node_that_another_has_overtaken_tries_again),
         TEST(test_a_single_voter_knows_the_backup_whose_result_it_has_missed),
