@@ -119,7 +119,7 @@ static void report(void *context, const char *line)
 static int verify(struct series_session *session)
 {
     struct backups_verified result;
-    if (session->count == 0) {
+    if (!session->has_cluster) {
         return series_refuse_empty(session);
     }
     const int code = series_prepare_writing(session);
@@ -130,6 +130,9 @@ static int verify(struct series_session *session)
     progress_end(&session->progress);
     if (rc != 0) {
         return series_refuse(session, rc);
+    }
+    if (result.backup_count == 0) {
+        return series_refuse_empty(session);
     }
     char size[PROGRESS_SIZE_BYTES];
     progress_size(result.read_bytes, size);
@@ -144,7 +147,8 @@ static int verify(struct series_session *session)
     if (result.damaged_count > 0 && !result.is_unrecorded) {
         complain("the next backup sends again what it needs; raftogramctl backup now takes one");
     }
-    return result.damaged_count + result.spared_count == 0 ? EXIT_DONE : EXIT_REFUSED;
+    return result.damaged_count + result.spared_count + result.vanished_count == 0 ? EXIT_DONE
+                                                                                   : EXIT_REFUSED;
 }
 
 /* ---- the actions ---- */

@@ -227,6 +227,7 @@ static int prune(struct series_session *session)
         .weekly = config->keep_weekly,
         .before_ms = (arguments->options & OPTION(BEFORE)) != 0 ? arguments->before_unix_ms : 0,
         .now_ms = clock_wall_ms(clock_system()),
+        .drops_lost = true,
     };
     const bool has_time = pruning.keep.before_ms != 0;
     if (session->chosen == NULL && has_time) { /* nobody must take the data for gone */

@@ -134,6 +134,7 @@ struct backups_keep {
     int64_t now_ms;    /* with before_ms: tells wrong dates, which count as earlier; 0: unknown */
     /* Only the history whose head this is loses backups. NULL: each does. */
     const char *own_id;
+    bool drops_lost; /* a backup whose index is lost goes at once, and is no longer reported */
 };
 struct backups_pruned {
     uint64_t removed_count;
@@ -151,8 +152,9 @@ int backups_remove_series(struct backups *backups, struct backups_pruned *out);
 
 struct backups_verified {
     uint64_t backup_count;
-    uint64_t damaged_count; /* of those */
-    uint64_t spared_count;  /* damaged objects that have an intact copy */
+    uint64_t damaged_count;  /* of those */
+    uint64_t spared_count;   /* damaged objects that have an intact copy */
+    uint64_t vanished_count; /* backups that had left the catalog without a pruning */
     uint64_t read_bytes;
     bool is_unrecorded; /* the destination has refused a write */
 };

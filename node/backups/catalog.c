@@ -14,9 +14,15 @@
 #define NAMES_MAX ((size_t)BACKUPS_CATALOG_MAX * RUN_PARTS * RUN_TWINS)
 
 static const char *const part_names[RUN_PARTS] = {
-    [RUN_CLAIM] = "claim-", [RUN_INDEX] = "index",     [RUN_ORIGIN] = "origin-",
-    [RUN_DONE] = "done-",   [RUN_DAMAGED] = "damaged", [RUN_UNREPAIRED] = "unrepaired",
+    [RUN_CLAIM] = "claim-",  [RUN_INDEX] = "index",     [RUN_ORIGIN] = "origin-",
+    [RUN_DONE] = "done-",    [RUN_DAMAGED] = "damaged", [RUN_UNREPAIRED] = "unrepaired",
+    [RUN_PRUNED] = "pruned",
 };
+
+static bool has_twins(enum run_part part)
+{
+    return part != RUN_DAMAGED && part != RUN_UNREPAIRED;
+}
 
 /* Takes exactly `digits` hexadecimal digits and, unless the text ends, a dash. */
 static bool take_number(const char **text, size_t digits, uint64_t *out)
@@ -118,7 +124,7 @@ void run_write_key(const struct backups *backups, const struct run *run, enum ru
 void run_add_keys(const struct backups *backups, const struct run *run, enum run_part part,
                   struct batch *batch)
 {
-    for (size_t twin = 0; twin < (part <= RUN_DONE ? RUN_TWINS : 1); twin++) {
+    for (size_t twin = 0; twin < (has_twins(part) ? RUN_TWINS : 1); twin++) {
         run_write_key(backups, run, part, twin, batch_add(batch)->key);
     }
 }
@@ -174,7 +180,7 @@ static bool parse_name(const char *text, uint64_t size, struct run *run)
         return false;
     }
     text -= text[-1] == '-' ? 1 : 0; /* a number takes the dash after it */
-    const size_t twin = part <= RUN_DONE && take_word(&text, COPY) ? 1 : 0;
+    const size_t twin = has_twins(part) && take_word(&text, COPY) ? 1 : 0;
     run->has[part] = run->has_twin[part][twin] = true;
     run->sizes[part][twin] = size < UINT32_MAX ? (uint32_t)size : UINT32_MAX;
     return text[0] == '\0';

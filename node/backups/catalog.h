@@ -12,12 +12,15 @@ enum run_part {
     RUN_DONE,
     RUN_DAMAGED,
     RUN_UNREPAIRED,
+    RUN_PRUNED,
     RUN_PARTS
 };
 
-/* The parts up to RUN_DONE are stored twice, and either object counts. So the loss of one object
- * costs no backup. */
+/* All parts but the marks of damage are stored twice, and either object counts. So the loss of one
+ * object costs no backup. */
 #define RUN_TWINS 2
+#define RUN_TIME_MS_MAX ((INT64_C(1) << 48) - 1)
+#define RUN_FLAGS_MAX 15
 
 /* 0.2.0 takes any flag for the first. */
 enum run_flag {
@@ -55,6 +58,14 @@ struct catalog {
 static inline bool run_is_backup(const struct run *run)
 {
     return run->has[RUN_CLAIM] && run->has[RUN_DONE];
+}
+
+/* After the newest backup, such a run is a later one whose empty objects are lost. The twin of the
+ * index alone is what a pruning by 0.2.0 leaves. */
+static inline bool run_has_lost_claim(const struct run *run)
+{
+    const bool has_index = run->is_encrypted ? run->has[RUN_INDEX] : run->has_twin[RUN_INDEX][0];
+    return has_index && !run->has[RUN_CLAIM] && !run->has[RUN_PRUNED];
 }
 
 /* Of its objects in the catalog. */

@@ -72,7 +72,8 @@ static int make_folders(struct destination *destination, char *path)
 static int write_file(struct destination *destination, char *path, struct bytes data, int *fd)
 {
     const struct backups_watch *watch = &destination->errand->watch;
-    int rc = watch->reserve != NULL ? watch->reserve(watch->context, data.size) : 0;
+    int rc =
+        watch->reserve != NULL && data.size > 0 ? watch->reserve(watch->context, data.size) : 0;
     if (rc != 0) {
         return rc;
     }

@@ -1,71 +1,8 @@
 /* Writes origins, and compares them with a store. */
 #include "backups/history.h"
 
-#include "base/bytes_reader.h"
+#include "backups/manifest.h"
 #include "base/errors.h"
-
-/* ---- the encoding ---- */
-
-static void origin_encode(const struct origin *origin, struct buf *out)
-{
-    buf_append_u64(out, origin->parent);
-    buf_append_u64(out, origin->node);
-    buf_append_u64(out, origin->tag);
-    buf_append(out, origin->host, sizeof(origin->host) - 1);
-    buf_append_byte(out, origin->witness_count);
-    for (size_t i = 0; i < origin->witness_count; i++) {
-        const struct witness *witness = &origin->witnesses[i];
-        buf_append_u64(out, witness->channel_number);
-        buf_append_u64(out, witness->sequence);
-        buf_append_u64(out, (uint64_t)witness->timestamp_ms);
-        buf_append_u16(out, witness->id_size);
-        buf_append(out, witness->id, witness->id_size);
-    }
-}
-
-int origin_decode(struct bytes data, struct origin *out)
-{
-    struct bytes_reader reader = bytes_reader_of(data);
-    struct origin origin = {.is_known = true};
-    part_take(&reader, &origin.parent, sizeof(origin.parent));
-    part_take(&reader, &origin.node, sizeof(origin.node));
-    part_take(&reader, &origin.tag, sizeof(origin.tag));
-    part_take(&reader, origin.host, sizeof(origin.host) - 1);
-    part_take(&reader, &origin.witness_count, sizeof(origin.witness_count));
-    reader.failed |= origin.witness_count > ORIGIN_WITNESSES_MAX;
-    for (size_t i = 0; i < origin.witness_count && !reader.failed; i++) {
-        struct witness *witness = &origin.witnesses[i];
-        part_take(&reader, &witness->channel_number, sizeof(witness->channel_number));
-        part_take(&reader, &witness->sequence, sizeof(witness->sequence));
-        part_take(&reader, &witness->timestamp_ms, sizeof(witness->timestamp_ms));
-        part_take(&reader, &witness->id_size, sizeof(witness->id_size));
-        reader.failed |= witness->id_size == 0 || witness->id_size > sizeof(witness->id);
-        part_take(&reader, witness->id, witness->id_size);
-    }
-    if (reader.failed) {
-        return ERR_CORRUPT;
-    }
-    for (char *at = origin.host; *at != '\0'; at++) {
-        if (*at <= ' ' || *at > '~' || *at == '"' || *at == '\\') {
-            *at = '?';
-        }
-    }
-    *out = origin;
-    return 0;
-}
-
-/* `out` is zeroed for a backup of 0.2.0, which has no origin, and for a damaged one. */
-static int origin_read(struct backups *backups, const struct run *run, struct origin *out)
-{
-    struct buf data = {0};
-    *out = (struct origin){0};
-    int rc = part_read(backups, run, RUN_ORIGIN, &data);
-    if (rc == 0) {
-        rc = origin_decode(buf_bytes(&data), out);
-    }
-    buf_finish(&data);
-    return rc == ERR_CORRUPT ? 0 : rc;
-}
 
 int history_describe(struct backups *backups, const struct run *run, struct backups_entry *entry)
 {
@@ -132,8 +69,9 @@ static int find_witnesses(const struct store_ops *ops, struct store_read *read,
     }
 }
 
-int history_write_origin(struct backups *backups, const struct backups_source *source,
-                         struct store_read *read, struct run *run, uint64_t parent)
+int history_write_origin(struct backups *backups, const struct catalog *catalog,
+                         const struct backups_source *source, struct store_read *read,
+                         struct run *run, uint64_t parent)
 {
     struct origin origin = {
         .parent = parent, .node = source->author.node, .tag = source->author.tag};
@@ -142,6 +80,7 @@ int history_write_origin(struct backups *backups, const struct backups_source *s
     if (rc == 0) {
         struct buf data = {0};
         origin_encode(&origin, &data);
+        manifest_encode(catalog, run, &data);
         rc = part_write(backups, run, RUN_ORIGIN, &data);
         buf_finish(&data);
     }

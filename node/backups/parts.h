@@ -7,7 +7,7 @@
 #include "base/bytes_reader.h"
 
 #define INDEX_BYTES_MAX ((uint64_t)BACKUPS_CHUNKS_MAX * 81 + (1u << 20))
-#define ORIGIN_BYTES_MAX (16u << 10)
+#define ORIGIN_BYTES_MAX (256u << 10)
 
 /* Turns contents into the object. Errors: ERR_NOMEM, also for a buffer that has failed. */
 int part_seal(const struct backups *backups, const struct run *run, enum run_part part,

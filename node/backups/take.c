@@ -1,5 +1,6 @@
 /* The course of a backup: claim, chunks, index, origin, and the mark that lists it. */
 #include "backups/history.h"
+#include "backups/manifest.h"
 #include "backups/prune.h"
 #include "backups/writer.h"
 #include "base/errors.h"
@@ -8,7 +9,6 @@
 #include <stdlib.h>
 
 #define CLAIMS_MAX 4
-#define TIME_MS_MAX ((INT64_C(1) << 48) - 1)
 
 struct take {
     struct backups *backups;
@@ -38,12 +38,27 @@ static uint64_t newest_id(const struct catalog *catalog)
     return newest != NULL ? newest->id : 0;
 }
 
+/* The new manifest must not omit a backup that has vanished. */
+static int read_whole_catalog(struct backups *backups, struct catalog *catalog)
+{
+    struct manifest manifest = {0};
+    int rc = catalog_read(backups, catalog);
+    if (rc == 0) {
+        rc = manifest_read(backups, catalog, &manifest);
+    }
+    if (rc == 0) {
+        rc = manifest_relist(backups, &manifest, catalog);
+    }
+    manifest_finish(&manifest);
+    return rc;
+}
+
 /* If the base is still the newest after the claim is written, then whoever prunes it later sees the
  * claim. */
 static int claim(struct take *take)
 {
     struct catalog *catalog = &take->catalog;
-    int rc = catalog_read(take->backups, catalog);
+    int rc = read_whole_catalog(take->backups, catalog);
     for (int i = 0; rc == 0 && i < CLAIMS_MAX; i++) {
         const uint64_t serial = catalog->count > 0 ? catalog->runs[catalog->count - 1].id >> 32 : 0;
         if (serial == UINT32_MAX) {
@@ -103,7 +118,9 @@ static int confirm(struct take *take)
 static int publish(struct take *take)
 {
     const int64_t unix_ms = take->source->unix_ms;
-    take->run.unix_ms = (uint64_t)(unix_ms < 0 ? 0 : unix_ms < TIME_MS_MAX ? unix_ms : TIME_MS_MAX);
+    take->run.unix_ms = (uint64_t)(unix_ms < 0                 ? 0
+                                   : unix_ms < RUN_TIME_MS_MAX ? unix_ms
+                                                               : RUN_TIME_MS_MAX);
     take->run.log_index = take->writer.index.head.meta.applied_index;
     take->run.state_hash = take->run.is_encrypted ? index_lineage(&take->writer.index)
                                                   : take->writer.index.head.state_hash;
@@ -112,8 +129,8 @@ static int publish(struct take *take)
     take->may_be_listed = true;
     int rc = write_index(take);
     if (rc == 0) {
-        rc =
-            history_write_origin(take->backups, take->source, take->read, &take->run, take->parent);
+        rc = history_write_origin(take->backups, &take->catalog, take->source, take->read,
+                                  &take->run, take->parent);
     }
     rc = rc == 0 ? run_mark(take->backups, &take->run, RUN_DONE) : rc;
     return rc == 0 ? confirm(take) : rc;

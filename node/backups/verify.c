@@ -1,6 +1,7 @@
 /* Reads what the backups need, rewrites what has a copy, and marks the damaged backups. It takes no
  * lock: what a pruning removes meanwhile belongs to no backup that is still listed afterwards. */
 #include "backups/index.h"
+#include "backups/manifest.h"
 #include "base/errors.h"
 
 #include <stdio.h>
@@ -143,6 +144,41 @@ static int check_run(struct verify *verify, const struct run *run)
                                                    : check_twins(verify, run, part);
     }
     return rc;
+}
+
+static int check_pruned(struct verify *verify, const struct run *run)
+{
+    const bool lacks_twin = run->has_twin[RUN_PRUNED][0] != run->has_twin[RUN_PRUNED][1];
+    return lacks_twin && verify->mode != VERIFY_OFFLINE ? run_mark(verify->backups, run, RUN_PRUNED)
+                                                        : 0;
+}
+
+static int relist_vanished(struct verify *verify)
+{
+    struct backups *backups = verify->backups;
+    struct manifest manifest;
+    int rc = manifest_read(backups, &verify->catalog, &manifest);
+    if (rc != 0) {
+        return rc;
+    }
+    for (size_t i = 0; i < manifest.count; i++) {
+        if (manifest_has_vanished(&manifest, &verify->catalog, &manifest.entries[i])) {
+            char id[BACKUPS_ID_BYTES], finding[192];
+            run_write_id(manifest.entries[i].id, id);
+            (void)snprintf(finding, sizeof(finding),
+                           "backup %s has left the catalog without being pruned; let nothing else "
+                           "delete there, such as a lifecycle rule",
+                           id);
+            report(verify, backups->cluster, finding);
+            verify->result.vanished_count++;
+        }
+    }
+    rc = manifest_relist(backups, &manifest, &verify->catalog);
+    manifest_finish(&manifest);
+    if (rc != 0) {
+        verify->result.backup_count = verify->result.damaged_count = verify->result.vanished_count;
+    }
+    return excuse_offline(verify, rc);
 }
 
 /* No pruning removes the claim of a run after the newest backup, once that run is done. */
@@ -338,7 +374,8 @@ static int check_all(struct verify *verify)
     const struct catalog *catalog = &verify->catalog;
     int rc = chunks_list(verify->backups, &verify->stock);
     for (size_t i = 0; i < catalog->count && rc == 0; i++) {
-        rc = run_is_backup(&catalog->runs[i]) ? check_run(verify, &catalog->runs[i]) : 0;
+        const struct run *run = &catalog->runs[i];
+        rc = run_is_backup(run) ? check_run(verify, run) : check_pruned(verify, run);
     }
     /* What fails is read once more, since the error may be that of the transfer. */
     for (int round = 0; round < 2 && rc == 0; round++) {
@@ -347,7 +384,7 @@ static int check_all(struct verify *verify)
     for (int round = 0; round < 2 && rc == 0 && verify->has_suspicion; round++) {
         rc = judge(verify, round == 0);
     }
-    if (rc == 0 && verify->mode == VERIFY_OFFLINE) {
+    if (rc == 0 && verify->mode == VERIFY_OFFLINE && verify->result.vanished_count == 0) {
         report_lost_claims(verify);
     }
     return rc;
@@ -360,6 +397,9 @@ static int run_verification(struct verify verify, backups_report_fn report_line,
     verify.report = report_line;
     verify.context = context;
     int rc = catalog_read(verify.backups, &verify.catalog);
+    if (rc == 0) {
+        rc = relist_vanished(&verify);
+    }
     if (rc == 0) {
         rc = check_all(&verify);
     }

@@ -11,6 +11,7 @@ export const OBJECT_KINDS = {
   origin: /-origin-.*-copy$/,
   claim: /-claim-.*[0-9a-f]$/,
   done: /-done-.*-copy$/,
+  pruned: /-pruned$/,
   note: /\/notes\//,
 };
 

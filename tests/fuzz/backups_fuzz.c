@@ -1,7 +1,7 @@
 /* What a destination of backups holds. The first byte says what the rest is: names in the catalog,
  * an index or an origin, a stored chunk, or the rows in one. */
-#include "backups/history.h"
 #include "backups/index.h"
+#include "backups/manifest.h"
 #include "base/check.h"
 #include "base/errors.h"
 
@@ -64,7 +64,13 @@ static void read_index(struct bytes input)
         index_encode(&index, &again);
         CHECK(bytes_equal(input, buf_bytes(&again)));
     }
-    if (origin_decode(input, &origin) == 0) {
+    struct manifest manifest;
+    if (manifest_decode(input, &manifest) == 0) {
+        CHECK(manifest.count * sizeof(*manifest.entries) < input.size);
+        manifest_finish(&manifest);
+    }
+    struct bytes_reader reader = bytes_reader_of(input);
+    if (origin_decode(&reader, &origin) == 0) {
         CHECK(strpbrk(origin.host, "\"\\\n\033") == NULL);
     }
     index_finish(&index);

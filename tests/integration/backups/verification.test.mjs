@@ -66,6 +66,18 @@ test('a backup that cannot be repaired shows until it is pruned, and is tried on
   await untilStatus('the pruning', cluster, node, ({ damagedCount }) => damagedCount === 0);
 });
 
+test('an older backup that vanishes shows as damaged until it is given up', async (t) => {
+  const [cluster, node] = await create(t, { verify_every: '1s' });
+  const lost = await change(cluster, node);
+  await change(cluster, node);
+  for (const path of objectsOf(node, new RegExp(`catalog/v1-${lost}`))) rmSync(path);
+  await node.process.event('backups_repaired');
+  await change(cluster, node);
+  assert.match(await statusText(node), /BACKUPS DAMAGED: 1 /);
+  assert.equal((await offlineJson(node, ['prune'])).removedCount, 1);
+  assert.equal((await awaitWholePass(cluster, node)).damagedCount, 0);
+});
+
 test('a last backup that has left the catalog is replaced at once', async (t) => {
   const [cluster, node] = await create(t);
   const lost = await change(cluster, node);

@@ -65,9 +65,123 @@ static void test_a_pruning_spares_a_series_that_has_lost_its_empty_files(void **
     (void)take(bench.other, start(2, 2, 20, false));
     delete_all("catalog/*-claim*");
     delete_all("catalog/*-done*");
+    delete_all("catalog/*-origin*"); /* as in a series of 0.2.0 */
     const uint64_t bytes = stored_bytes();
     assert_true(prune(bench.other).is_deferred);
     assert_int_equal(stored_bytes(), bytes);
+}
+
+static struct node *start_with_three_backups(void)
+{
+    struct node *node = start(2, 2, 20, false);
+    for (size_t i = 0; i < 3; i++) {
+        (void)take(bench.other, node);
+        change(node, 30, 5);
+    }
+    return node;
+}
+
+static uint64_t count_kept(struct backups_keep keep)
+{
+    struct backups_pruned pruned;
+    assert_int_equal(backups_prune(bench.other, &keep, &pruned), 0);
+    return pruned.kept_count;
+}
+
+static void test_backups_that_lose_their_empty_files_are_listed_again(void **state)
+{
+    enum { BY_VERIFYING, BY_PRUNING, BY_TAKING };
+    struct node *node = start_with_three_backups();
+    (void)take(bench.other, node);
+    assert_int_equal(count_kept((struct backups_keep){.last = 3}), 3);
+    for (int way = BY_VERIFYING; way <= BY_TAKING; way++) {
+        delete_all("catalog/*-pruned*");
+        delete_all("catalog/*-claim*");
+        delete_all("catalog/*-done*");
+        if (way == BY_VERIFYING) {
+            (void)verify_in_slices();
+        } else if (way == BY_PRUNING) {
+            assert_int_equal(count_kept((struct backups_keep){.last = 9}), 3);
+            assert_int_equal(count_damaged(bench.other), 0);
+        } else {
+            (void)take(bench.other, node);
+        }
+        assert_int_equal(restore_all(), way == BY_TAKING ? 4 : 3);
+        assert_int_equal(count_damaged(bench.other), 0);
+    }
+}
+
+static void test_a_vanished_backup_counts_as_damaged_while_it_would_be_kept(void **state)
+{
+    struct node *node = start_with_three_backups();
+    delete_all("catalog/v?-0000000[12]-*");
+    (void)take(bench.other, node);
+    assert_int_equal(count_kept((struct backups_keep){.last = 4}), 4);
+    assert_int_equal(count_damaged(bench.other), 2);
+    assert_int_equal(count_kept((struct backups_keep){.last = 3}), 3);
+    assert_int_equal(count_damaged(bench.other), 1);
+    assert_int_equal(count_kept((struct backups_keep){.last = 3, .drops_lost = true}), 2);
+    assert_int_equal(count_damaged(bench.other), 0);
+}
+
+static void test_a_pruned_backup_stays_away_and_leaves_no_lasting_mark(void **state)
+{
+    struct node *node = start_with_three_backups();
+    delete_all("catalog/v1-00000001-????????[-][cd]*"); /* these two: as 0.2.0 prunes */
+    delete_all("catalog/v1-00000001-*-index");
+    assert_int_equal(prune(bench.other).removed_count, 1);
+    assert_int_equal(prune(bench.other).removed_count, 0);
+    assert_int_equal(count_damaged(bench.other), 0);
+    (void)take(bench.other, node);
+    assert_int_equal(count_kept((struct backups_keep){.last = 9}), 2);
+    assert_int_equal(find("catalog/*-pruned*").gl_pathc, 0);
+}
+
+/* Makes the backup with this serial number look like one of 0.2.0. */
+static void strip(unsigned serial)
+{
+    static const char *const parts[] = {"origin*", "index-copy"};
+    for (size_t i = 0; i < 2; i++) {
+        char pattern[64];
+        (void)snprintf(pattern, sizeof(pattern), "catalog/v1-%08x-*-%s", serial, parts[i]);
+        delete_all(pattern);
+    }
+}
+
+static void test_a_backup_of_the_last_release_may_go_without_a_trace(void **state)
+{
+    struct node *node = start_with_three_backups();
+    strip(1);
+    (void)take(bench.other, node);
+    delete_all("catalog/v1-00000001-*");
+    assert_int_equal(count_damaged(bench.other), 0);
+}
+
+static void test_a_pruning_spares_an_unlisted_latest_backup_without_a_manifest(void **state)
+{
+    (void)start_with_three_backups();
+    strip(3);
+    delete_all("catalog/v1-00000003-????????[-][cd]*");
+    const uint64_t bytes = stored_bytes();
+    assert_true(prune(bench.other).is_deferred);
+    assert_int_equal(stored_bytes(), bytes);
+}
+
+static int put_once_pruned(struct destination *destination, struct batch *batch)
+{
+    glob_t found = find("catalog/*-index");
+    const bool is_full = found.gl_pathc > 1;
+    globfree(&found);
+    return is_full ? ERR_NO_SPACE : bench.real.put(destination, batch);
+}
+
+static void test_a_destination_that_is_too_full_for_marks_is_pruned(void **state)
+{
+    (void)start_with_three_backups();
+    delete_all("catalog/v1-00000001-*-claim*"); /* by such a pruning that was killed */
+    bench.plain.put = put_once_pruned;
+    assert_int_equal(prune(bench.other).removed_count, 2);
+    assert_int_equal(count_damaged(bench.other), 0);
 }
 
 static void test_any_harm_to_any_object_is_repaired(void **state)
@@ -458,6 +572,14 @@ int main(void)
         TEST(test_a_chunk_is_rewritten_from_its_copy_under_another_name),
         LOCKED(test_an_unreadable_entry_is_one_damaged_object),
         LOCKED(test_a_pruning_spares_a_series_that_has_lost_its_empty_files),
+        LOCKED(test_backups_that_lose_their_empty_files_are_listed_again),
+        ENCRYPTED(test_backups_that_lose_their_empty_files_are_listed_again),
+        LOCKED(test_a_vanished_backup_counts_as_damaged_while_it_would_be_kept),
+        ENCRYPTED(test_a_vanished_backup_counts_as_damaged_while_it_would_be_kept),
+        TEST(test_a_pruned_backup_stays_away_and_leaves_no_lasting_mark),
+        TEST(test_a_backup_of_the_last_release_may_go_without_a_trace),
+        LOCKED(test_a_pruning_spares_an_unlisted_latest_backup_without_a_manifest),
+        TEST(test_a_destination_that_is_too_full_for_marks_is_pruned),
         TEST(test_an_error_of_one_transfer_marks_nothing),
         TEST(test_the_slices_read_each_chunk_once),
         ENCRYPTED(test_the_digest_with_a_key_is_hmac),

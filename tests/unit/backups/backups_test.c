@@ -110,10 +110,11 @@ static void assert_recovers(struct node *node)
     bench.is_dead = false;
     assert_true(restore_all() >= 1);
     const struct backups_taken taken = take(bench.other, node);
+    assert_int_equal(find("catalog/*-damaged").gl_pathc, 0); /* nothing counts as vanished */
     assert_false(prune(bench.other).is_deferred);
     assert_int_equal(restore_all(), 1);
     assert_int_equal(stored_bytes(), taken.total_bytes);
-    glob_t found = find("catalog/*");
+    glob_t found = find("catalog/v1-*-????????[-][cdio]*"); /* without the marks `pruned` */
     assert_in_range(found.gl_pathc, 7, 8); /* a kill may have come before the second `done` */
     globfree(&found);
 }
@@ -223,6 +224,10 @@ static void test_verify_misses_the_claim_of_the_newest_backup(void **state)
     change(node, 30, 5);
     (void)take(bench.other, node);
     glob_t found = find("catalog/*-claim-*");
+    assert_int_equal(unlink(found.gl_pathv[2]), 0);
+    assert_int_equal(unlink(found.gl_pathv[3]), 0);
+    globfree(&found);
+    found = find("catalog/*-origin-*"); /* whose manifest would list it again */
     assert_int_equal(unlink(found.gl_pathv[2]), 0);
     assert_int_equal(unlink(found.gl_pathv[3]), 0);
     globfree(&found);
@@ -371,7 +376,8 @@ static void test_a_backup_with_a_damaged_index_is_replaced(void **state)
     assert_int_equal(count_damaged(bench.other), 1);
     assert_false(take(bench.backups, node).is_unchanged);
     struct backups_pruned pruned;
-    assert_int_equal(backups_prune(bench.other, &(struct backups_keep){.last = 9}, &pruned), 0);
+    const struct backups_keep keep = {.last = 9, .drops_lost = true};
+    assert_int_equal(backups_prune(bench.other, &keep, &pruned), 0);
     assert_int_equal(restore_all(), 1);
 }
 
