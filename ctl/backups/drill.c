@@ -4,6 +4,7 @@
 #include "backups/drill_contents.h"
 #include "backups/drill_folder.h"
 #include "backups/drill_node.h"
+#include "backups/series_actions.h"
 #include "backups/series_fetch.h"
 #include "backups/series_session.h"
 #include "base/clock.h"
@@ -29,6 +30,7 @@ struct drill {
     char id[BACKUPS_ID_BYTES]; /* empty: it was pruned as soon as it had been fetched */
     struct backup_info info;
     struct drill_contents contents;
+    bool is_damaged;
     bool has_report;
     bool has_served;
 };
@@ -57,14 +59,14 @@ static void find_id(struct drill *drill, struct series_session *session)
     free(entries);
 }
 
-/* Only the drill's report belongs on stdout, and not that of the temporary file. */
-static int fetch_quietly(const struct drill *drill)
+/* Only the drill's report belongs on stdout. */
+static int run_quietly(int (*step)(struct series_session *), struct series_session *session)
 {
     const int output = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
     const int sink = open("/dev/null", O_WRONLY | O_CLOEXEC);
     int code = EXIT_REFUSED;
     if (output >= 0 && sink >= 0 && dup2(sink, STDOUT_FILENO) >= 0) {
-        code = series_fetch(NULL, &drill->fetch);
+        code = step(session);
         (void)fflush(stdout);
         (void)dup2(output, STDOUT_FILENO);
     } else {
@@ -77,6 +79,23 @@ static int fetch_quietly(const struct drill *drill)
         (void)close(sink);
     }
     return code;
+}
+
+static struct drill *drill_of(const struct series_session *session)
+{
+    return CONTAINER_OF(unconst(session->arguments), struct drill, fetch);
+}
+
+static int fetch(struct series_session *session)
+{
+    return series_fetch_from(session, &drill_of(session)->is_damaged);
+}
+
+/* Otherwise the node would report success until its own verification reaches the damage. */
+static int mark_damage(struct series_session *session)
+{
+    complain("verifying all backups, so that the node learns of the damage");
+    return run_quietly(series_verify, session);
 }
 
 static int check_fetched(struct drill *drill, struct series_session *session)
@@ -98,14 +117,14 @@ static int check_fetched(struct drill *drill, struct series_session *session)
 
 static int run_steps(struct series_session *session)
 {
-    struct drill *drill = CONTAINER_OF(unconst(session->arguments), struct drill, fetch);
+    struct drill *drill = drill_of(session);
     if (session->count == 0) {
         return series_refuse_empty(session);
     }
     if (!drill_node_check_program(&drill->folder)) {
         return EXIT_REFUSED;
     }
-    int code = fetch_quietly(drill);
+    int code = run_quietly(fetch, session);
     if (code == 0) {
         code = check_fetched(drill, session);
     }
@@ -174,8 +193,11 @@ int drill_run(struct cluster *cluster, const struct arguments *arguments)
         arguments->operand_count > 1 ? arguments->operands[1] : unconst("latest");
     drill.fetch.operands[2] = drill.path;
     drill.fetch.operand_count = 3;
-    const int code = series_run(&drill.fetch, "listing", run_steps);
+    const int code = series_run(&drill.fetch, "fetching", run_steps);
     const bool is_removed = drill_folder_close(&drill.folder);
+    if (drill.is_damaged) {
+        (void)series_run(&drill.fetch, "verifying", mark_damage);
+    }
     if (drill.has_report) {
         const int64_t age_s = (clock_wall_ms(clock_system()) - drill.info.taken_ms) / 1000;
         (arguments->is_json ? print_json : print_text)(&drill, age_s, code == EXIT_DONE);

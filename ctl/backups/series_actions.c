@@ -116,7 +116,7 @@ static void report(void *context, const char *line)
     complain("%s", line);
 }
 
-static int verify(struct series_session *session)
+int series_verify(struct series_session *session)
 {
     struct backups_verified result;
     if (!session->has_cluster) {
@@ -160,7 +160,7 @@ static int run_list(struct cluster *cluster, const struct arguments *arguments)
 
 static int run_verify(struct cluster *cluster, const struct arguments *arguments)
 {
-    return series_run(arguments, "verifying", verify);
+    return series_run(arguments, "verifying", series_verify);
 }
 
 const struct action *series_find_action(const struct arguments *arguments)

@@ -8,4 +8,8 @@
 /* Returns NULL for the other operands of `backup`, also for `verify FILE`. */
 const struct action *series_find_action(const struct arguments *arguments);
 
+struct series_session;
+/* Prints its summary on stdout, and returns an exit code. Root may lose its privileges. */
+int series_verify(struct series_session *session);
+
 #endif

@@ -4,7 +4,6 @@
 #include "backups/fetch.h"
 #include "backups/fetch_losses.h"
 #include "backups/node_user.h"
-#include "backups/series_session.h"
 #include "base/errors.h"
 #include "cli/complain.h"
 #include "cluster/backup_info.h"
@@ -23,6 +22,7 @@ struct fetching {
     char latest[BACKUPS_ID_BYTES];
     char folder[PATH_MAX];
     struct fetch_losses losses;
+    bool is_damaged;
 };
 
 /* Returns true, with the new id, if a running cluster has replaced the latest backup. */
@@ -61,10 +61,7 @@ static int write_backup(void *context, int fd)
         if (fetching->id != fetching->latest || attempt == FETCHES_MAX || !find_later(fetching) ||
             ftruncate(fd, 0) != 0) {
             complain("%s", error);
-            if (rc == ERR_CORRUPT) {
-                complain("if the cluster still runs, it may not know of this damage: raftogramctl "
-                         "backup verify -config FILE makes it repair what it can");
-            }
+            fetching->is_damaged = rc == ERR_CORRUPT;
             return EXIT_REFUSED;
         }
     }
@@ -99,7 +96,7 @@ static void explain_unlisted(const struct series_session *session, const char *i
     }
 }
 
-static int fetch(struct series_session *session)
+int series_fetch_from(struct series_session *session, bool *is_damaged)
 {
     const struct arguments *arguments = session->arguments;
     struct fetching fetching = {.session = session, .id = arguments->operands[1]};
@@ -121,6 +118,19 @@ static int fetch(struct series_session *session)
     }
     code = code == 0 ? print_result(path, &fetching.losses, arguments->is_json) : code;
     fetch_losses_finish(&fetching.losses);
+    *is_damaged = fetching.is_damaged;
+    return code;
+}
+
+/* A fetch writes nothing to the destination, which may be the last copy, on a failing disk. */
+static int fetch(struct series_session *session)
+{
+    bool is_damaged = false;
+    const int code = series_fetch_from(session, &is_damaged);
+    if (is_damaged) {
+        complain("if the cluster still runs, it may not know of this damage: raftogramctl "
+                 "backup verify -config FILE makes it repair what it can");
+    }
     return code;
 }
 

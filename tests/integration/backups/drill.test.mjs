@@ -15,7 +15,7 @@ import { InitCluster } from '../lib/init.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
 import { canMount, mountDisk, needs, unmountDisk } from '../lib/needs.mjs';
 import { MockS3 } from '../lib/s3.mjs';
-import { listed } from '../lib/schedules.mjs';
+import { listed, offlineJson } from '../lib/schedules.mjs';
 
 let [store, target, node, scratch, archive] = [];
 
@@ -186,5 +186,8 @@ test('nor is one with inconsistent records, or with a damaged object', async () 
 
   const paths = readdirSync(join(cluster.dir, 'series'), { recursive: true }).map((name) => join(cluster.dir, 'series', name));
   writeFileSync(paths.find((path) => statSync(path).size > 1 << 20), 'damaged');
-  assert.match((await drill([], { code: 1 })).stderr, /damaged[^]*backup verify/);
+  const { stdout, stderr } = await drill([], { code: 1 });
+  assert.match(stderr, /is damaged/);
+  assert.equal(stdout, '');
+  assert.equal((await offlineJson(node, ['list'])).backups.at(-1).isDamaged, true);
 });
