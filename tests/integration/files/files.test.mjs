@@ -442,12 +442,24 @@ print(connection.getresponse().status)`;
     test('an upload that stalls is ended early while memory for uploads is short', async () => {
       const waited = Date.now() - stalled.since;
       const count = MEMORY / 4 / (MIB / 4); // more than one member may hold
-      const http = range(count, (i) => beginUpload(node, 'a', { size: 10, headers: member(`idler${i % 4}`) }));
-      const streams = range(count, (i) => beginGrpcUpload(team.client(node), member(`sleeper${i % 4}`)));
-      streams.forEach(({ stream }) => stream.write({ channelId: 'a', name: 'stalled' }));
-      const verdicts = await Promise.all([stalled.http.response.then(verdictOf), outcomeOf(stalled.grpc.file)]);
-      http.forEach(({ body }) => body.destroy());
-      streams.forEach(({ stream }) => stream.cancel());
+      const ended = Promise.all([stalled.http.response.then(verdictOf), outcomeOf(stalled.grpc.file)]);
+      // The idle uploads are ended too, possibly before the node next checks the stalled ones, so each is replaced.
+      const keepOpen = async (begin) => {
+        for (let isStalled = true; isStalled;) {
+          const [verdict, cancel] = begin();
+          isStalled = /UPLOAD_STALLED/.test(await Promise.race([ended.then(() => ''), verdict.catch(() => '')]));
+          cancel();
+        }
+      };
+      await Promise.all([...range(count, (i) => keepOpen(() => {
+        const { body, response } = beginUpload(node, 'a', { size: 10, headers: member(`idler${i % 4}`) });
+        return [response.then(verdictOf), () => body.destroy()];
+      })), ...range(count, (i) => keepOpen(() => {
+        const { stream, file } = beginGrpcUpload(team.client(node), member(`sleeper${i % 4}`));
+        stream.write({ channelId: 'a', name: 'stalled' });
+        return [outcomeOf(file), () => stream.cancel()];
+      }))]);
+      const verdicts = await ended;
       assert.deepEqual(verdicts, ['408 UPLOAD_STALLED', 'DEADLINE_EXCEEDED UPLOAD_STALLED']);
       // The pauses are counted from `before`, so a slow run may have passed the usual limit as well.
       const messages = [(await stalled.http.response).bytes, await stalled.grpc.file.catch((error) => error.message)];
