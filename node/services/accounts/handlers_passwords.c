@@ -290,6 +290,9 @@ static void register_hash(struct password_job *job)
 {
     struct account_work *task = CONTAINER_OF(job, struct account_work, job);
     const Raftogram__V1__RegisterRequest *request = (const void *)task->work->call->request;
+    if (task->change.user_id.size == 0) { /* a salvage that has lost the link needs the account */
+        task->change.user_id = bytes_of_text(task->reset_id);
+    }
     if (check_deadline(task->work) && hash_password(task, request->password) &&
         accounts_encode(task)) {
         accounts_submit_with_code(task->work, bytes_of_text(task->reset_id),
