@@ -413,8 +413,8 @@ static int salvage(const struct config *config, const struct arguments *argument
     struct salvage_damage damage = {.report = print_finding, .show_progress = print_progress};
     struct backup_info info;
     log_set_level(LOG_LEVEL_ERROR); /* the other lines would describe the temporary copy */
-    int rc = daemon_salvage(&config->cluster, path, arguments->skips_damaged ? &damage : NULL,
-                            &info, error, error_size);
+    int rc = daemon_salvage(config, path, arguments->skips_damaged ? &damage : NULL, &info, error,
+                            error_size);
     if (rc == 0) {
         printf("%s: salvaged %" PRIu64 " channels, %" PRIu64 " messages and %" PRIu64
                " keys; last index %" PRIu64 " (term %" PRIu64 ")\n"

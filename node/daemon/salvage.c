@@ -4,9 +4,12 @@
  * with -skip-damaged the copy's store is rescued before it is opened. */
 #include "daemon/salvage.h"
 
+#include "auth/account.h"
+#include "auth/secret_file.h"
 #include "base/clock.h"
 #include "base/container.h"
 #include "base/errors.h"
+#include "base/text_file.h"
 #include "chat/channels/conversation.h"
 #include "chat/files/file.h"
 #include "chat/records/checker.h"
@@ -40,6 +43,8 @@
 
 struct salvage {
     const struct config_cluster *cluster;
+    const struct auth_accounts *accounts;
+    uint8_t setup_code_hash[AUTH_DIGEST_BYTES];
     const char *path; /* of the backup */
     struct work_copy copy;
     struct store_lmdb_kind lmdb; /* opens with open_checked() */
@@ -183,6 +188,20 @@ static int look_during_repair(void *context, const struct record_type *type)
     return look_for_signal(NULL);
 }
 
+/* Returns NULL if there is none that can be read. */
+static const uint8_t *hash_setup_code(struct salvage *salvage)
+{
+    char error[REASON_BYTES_MAX];
+    struct buf text = {0};
+    const int rc = secret_file_read(salvage->accounts->setup_code_file, AUTH_SETUP_CODE_BYTES_MAX,
+                                    &text, error, sizeof(error));
+    if (rc == 0) {
+        auth_digest(text_trim(buf_bytes(&text)), salvage->setup_code_hash);
+    }
+    buf_finish(&text);
+    return rc == 0 ? salvage->setup_code_hash : NULL;
+}
+
 static int rescue_store(struct salvage *salvage, const char *dir)
 {
     const struct record_key chunks = file_key_of_chunks();
@@ -192,13 +211,23 @@ static int rescue_store(struct salvage *salvage, const char *dir)
                                         .report = report,
                                         .report_record = report_record,
                                         .lacks_records = &salvage->screen.has_unnamed_losses,
+                                        .record_gaps = &salvage->screen.gaps,
                                         .look = look_for_signal,
                                         .context = salvage};
-    salvage->repair = (struct checker_options){
-        .report = report_finding, .look = look_during_repair, .context = salvage};
+    salvage->repair = (struct checker_options){.report = report_finding,
+                                               .look = look_during_repair,
+                                               .context = salvage,
+                                               .has_log = true,
+                                               .to_archive = &salvage->screen.to_archive};
     salvage->screen.report = report;
     salvage->screen.context = salvage;
     int rc = store_rescue(dir, &rescue);
+    if (rc == 0 && salvage->screen.has_unnamed_losses) {
+        salvage->repair.gaps = &salvage->screen.gaps;
+        salvage->repair.setup_code_hash = hash_setup_code(salvage);
+        salvage->repair.has_no_accounts = !salvage->accounts->is_enabled;
+        checker_report_gaps(&salvage->repair);
+    }
     salvage->is_store_rescued = salvage->damage->findings > 0 || salvage->damaged_records.size > 0;
     return rc;
 }
@@ -334,7 +363,7 @@ static int back_up_copy(struct salvage *salvage)
     struct log_screen *screen = log_screen_is_needed(&salvage->screen) ? &salvage->screen : NULL;
     int rc = replay_whole_log(boot->wal, boot->chat, screen, &watch);
     if (rc == 0 && screen != NULL) {
-        rc = log_screen_remove_revoked(screen, boot->store);
+        rc = log_screen_revoke(screen, boot->store);
     }
     if (rc == 0 && salvage->is_store_rescued) {
         rc = checker_repair_after_log(boot->store, &salvage->repair);
@@ -456,11 +485,11 @@ static int check_destination(const struct salvage *salvage, char directory[PATH_
     return 0;
 }
 
-int daemon_salvage(const struct config_cluster *cluster, const char *path,
-                   struct salvage_damage *damage, struct backup_info *out, char *error,
-                   size_t error_size)
+int daemon_salvage(const struct config *config, const char *path, struct salvage_damage *damage,
+                   struct backup_info *out, char *error, size_t error_size)
 {
-    struct salvage salvage = {.cluster = cluster,
+    struct salvage salvage = {.cluster = &config->cluster,
+                              .accounts = &config->auth.accounts,
                               .path = path,
                               .damage = damage,
                               .error = error,
@@ -468,7 +497,8 @@ int daemon_salvage(const struct config_cluster *cluster, const char *path,
     char directory[PATH_MAX];
     int rc = check_destination(&salvage, directory);
     if (rc == 0) {
-        rc = work_copy_create(&salvage.copy, cluster->data_dir, path, &watch, error, error_size);
+        rc = work_copy_create(&salvage.copy, config->cluster.data_dir, path, &watch, error,
+                              error_size);
     }
     if (rc == 0) {
         rc = salvage_copy(&salvage, directory);

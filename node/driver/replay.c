@@ -38,8 +38,8 @@ static int apply_command(struct chat *chat, struct wal_entry *entry, struct log_
         rc = chat_apply(chat, entry->index, entry->term, entry->data, &result);
     }
     chat_apply_end(chat); /* publishes the entry */
-    if (rc == 0 && result.outcome != COMMAND_OK) {
-        rc = log_screen_take_refusal(screen, entry->data, result.outcome);
+    if (rc == 0) {
+        rc = log_screen_take_result(screen, entry->data, &result);
     }
     chat_apply_begin(chat);
     return rc;

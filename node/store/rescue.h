@@ -12,6 +12,8 @@
 
 #include "store/store.h"
 
+struct store_gaps;
+
 struct store_rescue {
     uint64_t map_bytes_max;
     struct bytes chunk_prefix; /* of the records that are only contents */
@@ -23,6 +25,8 @@ struct store_rescue {
     int (*report_record)(void *context, struct bytes key, bool is_corrected);
     /* May be NULL. Set if records are missing or outdated that report_record() has not had. */
     bool *lacks_records;
+    /* Set with `lacks_records`, and starts zeroed. Gets the ranges of all lost records. */
+    struct store_gaps *record_gaps;
     /* Called many times a second. An error ends the work, which returns it. */
     int (*look)(void *context);
     void *context;

@@ -2,6 +2,7 @@
 #include "store/rescue_internal.h"
 
 #include "base/errors.h"
+#include "store/gaps.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -60,6 +61,8 @@ struct reading {
     struct store_totals seen;
     uint64_t lost_rows;
     uint64_t corrected_id_rows;
+    struct store_gaps *gaps; /* may be NULL */
+    bool has_holes;
     struct row_key whole;                     /* of the last item */
     uint8_t corrected[ANY_BIT_ROW_BYTES_MAX]; /* key and value */
 };
@@ -130,6 +133,33 @@ static int report_correction(struct reading *reading, struct bytes key)
     return 0;
 }
 
+/* `key` is NULL for what cannot be read. */
+static int track_gaps(struct reading *reading, const struct bytes *key)
+{
+    if (reading->gaps == NULL) {
+        return 0;
+    }
+    if (key == NULL) {
+        return store_gaps_skip_chunk(reading->gaps);
+    }
+    struct store_dump_row row = {.kind = STORE_DUMP_RECORD, .key = *key};
+    return store_gaps_take_row(reading->gaps, &row);
+}
+
+/* If no hole explains the missing records, they can have had any key. */
+static int end_gaps(struct reading *reading, bool lacks_records)
+{
+    int rc = 0;
+    *reading->rescue->options->lacks_records |= lacks_records;
+    if (lacks_records && !reading->has_holes) {
+        store_gaps_finish(reading->gaps);
+        *reading->gaps = (struct store_gaps){0};
+        rc = store_gaps_skip_chunk(reading->gaps);
+    }
+    store_gaps_end(reading->gaps, &(struct store_meta){0});
+    return rc;
+}
+
 static int read_row(void *context, struct bytes key, struct bytes value)
 {
     struct reading *reading = context;
@@ -137,13 +167,22 @@ static int read_row(void *context, struct bytes key, struct bytes value)
     enum row_database database = reading->database;
     struct bytes body = {0};
     uint64_t hash;
+    if (key.data == NULL) {
+        reading->has_holes = true;
+        return track_gaps(reading, NULL);
+    }
     bool is_intact = open_row(reading, key, value, &body, &hash) == 0;
     int rc =
         !is_intact || reading->seen.rows % LOOK_ROWS == 0 ? options->look(options->context) : 0;
     if (rc != 0) {
         return rc;
     }
-    if (!is_intact && !correct(reading, &key, value, &body, &hash)) {
+    const bool is_lost = !is_intact && !correct(reading, &key, value, &body, &hash);
+    rc = track_gaps(reading, is_lost ? NULL : &key);
+    if (rc != 0) {
+        return rc;
+    }
+    if (is_lost) {
         reading->lost_rows++;
         reading->rescue->findings++;
         key.size = key.size < ROW_KEY_BYTES_MAX ? key.size : ROW_KEY_BYTES_MAX;
@@ -161,6 +200,7 @@ int rescue_read(struct rescue *rescue, enum row_database database, rescue_row_fn
 {
     struct reading reading = {
         .rescue = rescue, .database = database, .each = each, .lost = lost, .context = context};
+    reading.gaps = database == ROW_RECORDS ? rescue->options->record_gaps : NULL;
     int rc = store_scan_rows(&rescue->scan, database, read_row, &reading);
     if (rc != 0 || database == ROW_META) {
         return rc;
@@ -175,9 +215,6 @@ int rescue_read(struct rescue *rescue, enum row_database database, rescue_row_fn
     uint64_t named = reading.seen.rows + (lost != NULL ? reading.lost_rows : 0);
     const bool has_wrong_hash = reading.seen.hash != expected->hash &&
                                 (reading.lost_rows == 0 || reading.seen.rows >= expected->rows);
-    if (database == ROW_RECORDS && rescue->options->lacks_records != NULL) {
-        *rescue->options->lacks_records |= named < expected->rows || has_wrong_hash;
-    }
     if (named < expected->rows) {
         rescue_report(rescue, "%s: %" PRIu64 " of %" PRIu64 " rows cannot be read",
                       contents[database], expected->rows - named, expected->rows);
@@ -186,7 +223,7 @@ int rescue_read(struct rescue *rescue, enum row_database database, rescue_row_fn
     } else if (lost == NULL && reading.lost_rows > 0) {
         rescue_report(rescue, "%s: a page is damaged", contents[database]);
     }
-    return 0;
+    return reading.gaps != NULL ? end_gaps(&reading, named < expected->rows || has_wrong_hash) : 0;
 }
 
 /* ---- writing ---- */

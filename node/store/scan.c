@@ -19,7 +19,14 @@ struct descent {
     size_t item_size; /* with the checksum; 0: the database has plain rows */
     store_scan_fn each;
     void *context;
+    bool marks_holes;
 };
+
+static int visit_hole(const struct descent *descent)
+{
+    const struct bytes none = {0};
+    return descent->marks_holes ? descent->each(descent->context, none, none) : 0;
+}
 
 /* Returns the part of `size` bytes at `offset` that lies inside `whole`. */
 static struct bytes part_of(struct bytes whole, uint64_t offset, uint64_t size)
@@ -87,8 +94,10 @@ static int visit_page(const struct descent *descent, uint64_t number, unsigned d
 {
     const struct store_scan *scan = descent->scan;
     uint8_t bit = (uint8_t)(1u << (number % 8));
-    if (depth == 0 || depth > TREE_DEPTH_MAX || number >= page_count(scan) ||
-        (descent->seen[number / 8] & bit) != 0) {
+    if (depth == 0 || depth > TREE_DEPTH_MAX || number >= page_count(scan)) {
+        return visit_hole(descent);
+    }
+    if ((descent->seen[number / 8] & bit) != 0) {
         return 0;
     }
     descent->seen[number / 8] |= bit;
@@ -96,11 +105,12 @@ static int visit_page(const struct descent *descent, uint64_t number, unsigned d
     if (depth == 1 && key_of_items != NULL) {
         return visit_items(descent, *key_of_items, page);
     }
-    int rc = 0;
+    int rc = count_nodes(page) == 0 ? visit_hole(descent) : 0;
     for (size_t i = 0; rc == 0 && i < count_nodes(page); i++) {
         uint16_t offset = load_u16((const uint8_t *)page.data + PAGE_HEADER_BYTES + 2 * i);
         const struct bytes node = part_of(page, offset, UINT64_MAX);
         if (node.size < NODE_HEADER_BYTES) {
+            rc = visit_hole(descent);
             continue;
         }
         uint64_t child = load_u64(node.data) & ((UINT64_C(1) << 48) - 1);
@@ -122,8 +132,9 @@ int store_scan_rows(const struct store_scan *scan, enum row_database database, s
                     void *context)
 {
     size_t item_size = store_has_items(database) ? row_item_size(database) + ROW_CHECKSUM_BYTES : 0;
-    return visit_tree((struct descent){scan, NULL, item_size, each, context},
-                      &scan->trees[database]);
+    return visit_tree(
+        (struct descent){scan, NULL, item_size, each, context, database == ROW_RECORDS},
+        &scan->trees[database]);
 }
 
 struct bytes store_scan_root_nodes(const struct store_scan *scan, enum row_database database)
@@ -182,7 +193,7 @@ int store_scan_open(struct store_scan *scan, const char *path)
     int rc = map_file(scan, fd);
     close(fd);
     if (rc == 0) {
-        rc = visit_tree((struct descent){scan, NULL, 0, take_tree, scan}, &scan->meta.main);
+        rc = visit_tree((struct descent){scan, NULL, 0, take_tree, scan, false}, &scan->meta.main);
     }
     if (rc == 0 && scan->tree_count != ROW_DATABASES) {
         rc = ERR_VERSION;

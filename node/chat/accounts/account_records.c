@@ -22,6 +22,12 @@ static void require_substitute(struct checker *checker, struct bytes id, unsigne
                                     .password_index = checker_applied_index(checker) + 1,
                                     .flags = ACCOUNT_IS_DISABLED | flags};
     CHECKER_REQUIRE(checker, &account, account_record, id);
+    /* The rest of a log can no longer end the tokens by changing the password. */
+    if (checker_options_of(checker)->has_log) {
+        uint8_t owner[ACCOUNT_KEY_BYTES];
+        account_subject_key(id, owner);
+        checker_require(checker, RECORD_KEY(token_list_record, owner), (struct bytes){0});
+    }
 }
 
 /* ---- gaps: closing the ways in that absent records would open ---- */
@@ -143,15 +149,11 @@ static bool is_account(const void *value)
            account->identities.size % ACCOUNT_HASH_BYTES == 0;
 }
 
-/* Without a password, only an unclaimed account takes a reset invite. Its tokens end with their
- * list, because the rest of the log can no longer end them by changing the password. */
+/* Without a password, only an unclaimed account takes a reset invite. */
 static void replace_account(struct checker *checker, const struct record *lost)
 {
     if (account_is_id(lost->parts.person)) {
-        uint8_t owner[ACCOUNT_KEY_BYTES];
-        account_subject_key(lost->parts.person, owner);
         require_substitute(checker, lost->parts.person, ACCOUNT_IS_UNCLAIMED);
-        checker_require(checker, RECORD_KEY(token_list_record, owner), (struct bytes){0});
     }
 }
 

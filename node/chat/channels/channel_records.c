@@ -1,6 +1,8 @@
 /* The records of topics and private channels, apart from their members. */
+#include "base/errors.h"
 #include "base/sha256.h"
 #include "chat/channels/conversation.h"
+#include "chat/records/checker.h"
 #include "chat/records/checking.h"
 
 static const struct record_field conversation_fields[] = {
@@ -26,20 +28,63 @@ static bool is_conversation(const void *value)
            conversation_is_key_or_none(conversation->newest);
 }
 
-/* Any of them may have been archived, or had a policy. Private ones follow from their members. */
+static void archive(struct checker *checker, const struct checked_channel *channel)
+{
+    const struct bytes id = conversation_plain_id(channel->id);
+    struct conversation conversation;
+    (void)CHECKER_FIND(checker, &conversation, conversation_record, channel->life);
+    if ((conversation.flags & CONVERSATION_IS_DIRECT) != 0) {
+        return;
+    }
+    conversation.flags |=
+        CONVERSATION_IS_ARCHIVED |
+        (conversation_is_marked(channel->id) ? 0u : CONVERSATION_IS_ARCHIVED_BY_MANAGE);
+    CHECKER_REQUIRE(checker, &conversation, conversation_record, channel->life);
+    checker_report_loss(checker,
+                        "channel \"%.*s\": now archived, because its settings may be lost; "
+                        "unarchive it, and set its policy again",
+                        (int)id.size, (const char *)id.data);
+}
+
+/* It may have been archived, or had a policy. A private one's settings follow from its members. */
+static void restrict_channel(struct checker *checker, uint64_t life)
+{
+    const struct checker_options *options = checker_options_of(checker);
+    const struct checked_channel *channel = checker_channel(checker, life);
+    if (options->has_log) {
+        buf_append_u64(options->to_archive, life);
+    } else if (channel != NULL && !conversation_is_marked(channel->id)) {
+        archive(checker, channel);
+    }
+}
+
+static void replace_conversation(struct checker *checker, const struct record *lost)
+{
+    restrict_channel(checker, lost->parts.life);
+}
+
 static void archive_channels(struct checker *checker)
 {
-    const struct conversation archived = {.flags = CONVERSATION_IS_ARCHIVED |
-                                                   CONVERSATION_IS_ARCHIVED_BY_MANAGE};
     const struct checked_channel *channel;
     for (size_t i = 0; (channel = checker_channel_at(checker, i)) != NULL; i++) {
-        if (!conversation_is_marked(channel->id) &&
-            checker_may_have_lost(checker, RECORD_KEY(conversation_record, channel->life))) {
-            CHECKER_REQUIRE(checker, &archived, conversation_record, channel->life);
-            checker_report_loss(checker,
-                                "channel \"%.*s\": now archived, because its settings may be lost; "
-                                "unarchive it, and set its policy again",
-                                (int)channel->id.size, (const char *)channel->id.data);
+        if (checker_may_have_lost(checker, RECORD_KEY(conversation_record, channel->life))) {
+            restrict_channel(checker, channel->life);
+        }
+    }
+}
+
+static void archive_after_log(struct checker *checker)
+{
+    const struct buf *lives = checker_options_of(checker)->to_archive;
+    if (lives == NULL || checker_mode(checker) != CHECKER_REPAIRS_AFTER_LOG ||
+        !checker_ok(checker, buf_failed(lives) ? ERR_NOMEM : 0)) {
+        return;
+    }
+    for (size_t at = 0; at < lives->size; at += sizeof(uint64_t)) {
+        const struct checked_channel *channel =
+            checker_channel(checker, load_u64(lives->data + at));
+        if (channel != NULL) {
+            archive(checker, channel);
         }
     }
 }
@@ -51,8 +96,10 @@ const struct record_type conversation_record = {
     .value = {VALUE_STRUCT(conversation, conversation_fields), .optional_count = 3,
               .later_count = 3, .is_valid = is_conversation},
     .on_export = EXPORTED,
-    .if_lost = "left out with the topic, the policy and the archiving; the oldest member now owns "
-               "a private channel, and new members see no history: set these again",
+    .if_lost = "left out with the topic, the policy and the owner; the channel is archived unless "
+               "it is direct, and new members of a private one see no history: set these again",
+    .replace_lost = replace_conversation,
+    .reconcile = archive_after_log,
     .has_spare = true,
     .close_gap = archive_channels,
     .if_gap = "left out with the topic, the policy and the owner; new members of a private channel "

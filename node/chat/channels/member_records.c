@@ -152,11 +152,13 @@ static bool is_account_lost(struct checker *checker, const struct member *member
            (account.flags & ACCOUNT_IS_DISABLED) != 0;
 }
 
-/* A member could take the channel over from an owner whom only a gap has disabled. */
+/* A member could take the channel over from an owner whom only a gap has disabled. The log
+ * still needs that owner. */
 static bool is_owner_lost(struct checker *checker, const struct members *members, struct bytes key)
 {
     const struct member *owner = find_member(members, key);
-    if (owner == NULL || !is_account_lost(checker, owner)) {
+    if (owner == NULL || checker_mode(checker) == CHECKER_REPAIRS ||
+        !is_account_lost(checker, owner)) {
         return owner == NULL;
     }
     for (size_t i = 0; i < members->count; i++) {
@@ -184,16 +186,10 @@ static void reconcile_conversation(struct checker *checker, struct bytes id, uin
     conversation.member_count = members->count;
     conversation.oldest = key_of(&members->items[0]);
     conversation.newest = key_of(&members->items[members->count - 1]);
-    if (needs_owner && checker_options_of(checker)->gaps != NULL) {
+    if (needs_owner) {
         conversation.owner = none;
         checker_report_loss(checker, "private channel \"%.*s\": it has no owner now; set one",
                             (int)id.size, (const char *)id.data);
-    } else if (needs_owner) {
-        const struct bytes owner = members->items[0].record.subject;
-        conversation.owner = conversation.oldest;
-        checker_report_loss(checker, "private channel \"%.*s\": its owner is now \"%.*s\"",
-                            (int)id.size, (const char *)id.data, (int)owner.size,
-                            (const char *)owner.data);
     }
     if (checker_ok(checker, buf_failed(&people) ? ERR_NOMEM : 0)) {
         CHECKER_REQUIRE(checker, &conversation, conversation_record, life);
@@ -215,7 +211,7 @@ static void refuse_unmarked(struct checker *checker, uint64_t life, const struct
 static void restrict_after_gap(struct checker *checker, struct bytes id,
                                const struct members *members, struct conversation *conversation)
 {
-    if (conversation->flags == 0 &&
+    if (conversation->flags == 0 && !checker_options_of(checker)->has_log &&
         (members->count == 0 || members->items[0].record.is_direct == 0)) {
         conversation->flags =
             CONVERSATION_IS_PRIVATE | CONVERSATION_SINCE_JOIN | CONVERSATION_IS_ARCHIVED;
@@ -264,7 +260,7 @@ static void reconcile_channel(struct checker *checker, const struct checked_chan
     free(members.items);
 }
 
-/* Links the members that are left, and gives an owner and settings to a channel that has none. */
+/* Links the members that are left, and gives settings to a channel that has none. */
 static void reconcile_members(struct checker *checker)
 {
     const size_t mark = checker_mark(checker);

@@ -70,7 +70,8 @@ static void report_lost_edits(struct checker *checker)
 static void report_lost_reactions(struct checker *checker)
 {
     /* A damaged backup names the ranges that hold them. A line for each would bury its report. */
-    if (checker_options_of(checker)->gaps == NULL) {
+    const struct checker_options *options = checker_options_of(checker);
+    if (options->gaps == NULL || options->has_log) {
         report_lists(checker, &reaction_list_record);
     }
 }

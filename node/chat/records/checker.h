@@ -52,7 +52,12 @@ struct checker_options {
     int (*look)(void *context, const struct record_type *type);
     void *context;
 
-    /* Only for the repair of a damaged backup; see struct backups_skipping. */
+    bool has_log; /* which is applied between the two repairs */
+    /* With a log: an archived channel would refuse its messages, so the first repair only appends
+     * the channel's life (u64), and the second one archives it. */
+    struct buf *to_archive;
+
+    /* Only if records with unknown keys are lost; see struct backups_skipping. */
     const struct store_gaps *gaps;
     const uint8_t *setup_code_hash;
     bool has_no_accounts;

@@ -7,14 +7,18 @@
 #include "chat/accounts/account_command.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/accounts/newcomers.h"
+#include "chat/attention/attention.h"
 #include "chat/attention/join_change.h"
 #include "chat/channels/conversation_queries.h"
 #include "chat/channels/managers.h"
 #include "chat/guests/guest.h"
 #include "chat/make_private/move.h"
 #include "chat/messages/records.h"
+#include "chat/people/erasure.h"
+#include "chat/policy/policy.h"
 #include "chat/records/record_queries.h"
 #include "chat/records/record_types.h"
+#include "chat/second_factor/second_factor.h"
 #include "chat/trash/trash.h"
 
 #include <inttypes.h>
@@ -45,6 +49,9 @@ void log_screen_finish(struct log_screen *screen)
 {
     free(screen->lost.items);
     free(screen->revoked.items);
+    store_gaps_finish(&screen->gaps);
+    buf_finish(&screen->to_archive);
+    buf_finish(&screen->to_trash);
     buf_finish(&screen->replacement);
 }
 
@@ -63,20 +70,30 @@ bool log_screen_is_needed(const struct log_screen *screen)
     return screen->lost.count > 0 || screen->has_unnamed_losses;
 }
 
+static bool is_in_gap(const struct log_screen *screen, struct record_key key, bool is_prefix)
+{
+    return screen->has_unnamed_losses &&
+           store_gaps_have_record(&screen->gaps, record_key_bytes(&key), is_prefix);
+}
+
 static bool may_be_lost(const struct log_screen *screen, struct record_key key)
 {
-    return screen->has_unnamed_losses || has_key(&screen->lost, key);
+    return is_in_gap(screen, key, false) || has_key(&screen->lost, key);
+}
+
+static bool may_lack_prefix(const struct log_screen *screen, struct record_key prefix)
+{
+    for (size_t i = 0; i < screen->lost.count; i++) {
+        if (bytes_has_prefix(record_key_bytes(&screen->lost.items[i]), record_key_bytes(&prefix))) {
+            return true;
+        }
+    }
+    return is_in_gap(screen, prefix, true);
 }
 
 static bool may_lack_any(const struct log_screen *screen, const struct record_type *type)
 {
-    struct key_parts parts;
-    for (size_t i = 0; i < screen->lost.count; i++) {
-        if (record_type_of(record_key_bytes(&screen->lost.items[i]), &parts) == type) {
-            return true;
-        }
-    }
-    return screen->has_unnamed_losses;
+    return may_lack_prefix(screen, record_key_make(type, NULL, 0));
 }
 
 static bool may_lack_account(const struct log_screen *screen, struct bytes id)
@@ -96,6 +113,11 @@ static bool has_record(struct log_screen *screen, struct record_key key)
     return is_found(screen, chat_get_record(screen->chat, key, NULL));
 }
 
+static void revoke_later(struct log_screen *screen, struct record_key key)
+{
+    (void)is_found(screen, add_key(&screen->revoked, key));
+}
+
 /* ---- accounts ---- */
 
 /* An identity that looks free may belong to somebody who is disabled or erased. */
@@ -104,18 +126,8 @@ static bool are_identities_in_doubt(struct log_screen *screen)
     uint8_t subject[ACCOUNT_KEY_BYTES];
     struct account_standing standing;
     account_subject_key(bytes_of_text(NEWCOMERS_SUBJECT), subject);
-    return screen->has_unnamed_losses ||
-           (is_found(screen, chat_find_standing(screen->chat, subject, &standing)) &&
-            standing.is_disabled != 0);
-}
-
-static bool is_identity_known(struct log_screen *screen, const struct account_change *change)
-{
-    struct buf memory = {0};
-    struct account account;
-    const int rc = chat_find_external(screen->chat, change->proof.data, &memory, &account);
-    buf_finish(&memory);
-    return is_found(screen, rc);
+    return is_found(screen, chat_find_standing(screen->chat, subject, &standing)) &&
+           standing.is_disabled != 0;
 }
 
 static bool is_doubtful_account_grant(struct log_screen *screen,
@@ -124,8 +136,7 @@ static bool is_doubtful_account_grant(struct log_screen *screen,
     const struct bytes id = change->user_id;
     switch (change->operation) {
     case ACCOUNT_ENROL:
-        return screen->has_unnamed_losses ? !is_identity_known(screen, change)
-                                          : chat_refuses_newcomer(screen->chat, change);
+        return chat_refuses_newcomer(screen->chat, change);
     case ACCOUNT_LINK:
     case ACCOUNT_CONNECT:
         return are_identities_in_doubt(screen);
@@ -181,15 +192,67 @@ static struct bytes encode_without_admin_roles(struct log_screen *screen, struct
     return buf_bytes(&screen->replacement);
 }
 
+/* Only a disabled account can be erased, and every substitute is disabled. */
+static bool is_doubtful_erasure(const struct log_screen *screen, const struct command *command)
+{
+    struct erasure_change change;
+    return command->kind == COMMAND_ERASURE &&
+           erasure_change_decode(command->value, &change) == 0 &&
+           change.operation == ERASURE_BEGIN && may_lack_account(screen, change.user_id);
+}
+
+static bool read_account_change(const struct command *command, struct account_change *out)
+{
+    return (command->kind == COMMAND_ACCOUNT || command->kind == COMMAND_ACCOUNT_EXTENDED ||
+            command->kind == COMMAND_GUEST) &&
+           command_read_account(command, out) == 0;
+}
+
+/* Finds the account whose new password or second factor was refused for want of a record. A link
+ * also ends with the account or the token list of its creator. */
+static bool find_stale_password(struct log_screen *screen, const struct command *command,
+                                enum command_outcome outcome, struct bytes *id)
+{
+    struct second_factor_change proof;
+    struct command inner;
+    struct account_change change;
+    const bool is_of_factor = second_factor_read_command(command, &proof, &inner) == 0;
+    if (is_of_factor && proof.operation == SECOND_FACTOR_CONFIRM) {
+        *id = proof.user_id;
+        return may_be_lost(screen, RECORD_KEY(factor_setup_record, *id));
+    }
+    const bool has_code = is_of_factor && proof.operation == SECOND_FACTOR_PROVE;
+    if (!read_account_change(has_code ? &inner : command, &change) ||
+        (change.operation != ACCOUNT_REGISTER && change.operation != ACCOUNT_SET_PASSWORD) ||
+        !account_is_id(change.user_id) ||
+        !has_record(screen, RECORD_KEY(account_record, change.user_id))) {
+        return false;
+    }
+    *id = change.user_id;
+    if (outcome == COMMAND_INVITE_INVALID) {
+        return may_be_lost(screen, RECORD_KEY(token_record, change.proof.data)) ||
+               may_lack_any(screen, &token_list_record) || may_lack_any(screen, &account_record);
+    }
+    return has_code && (may_be_lost(screen, RECORD_KEY(second_factor_record, *id)) ||
+                        may_be_lost(screen, RECORD_KEY(recovery_codes_record, *id)));
+}
+
 /* ---- channels ---- */
 
-/* Returns the life of the command's private channel, or 0. */
-static uint64_t find_private(struct log_screen *screen, const struct command *command)
+/* Returns the life of a private channel, or 0. */
+static uint64_t find_private(struct log_screen *screen, struct bytes id)
 {
     struct channel_info channel;
-    return conversation_may_be_private(command->channel_id) &&
-                   is_found(screen,
-                            chat_find_private(screen->chat, command->channel_id, NULL, &channel))
+    return conversation_may_be_private(id) &&
+                   is_found(screen, chat_find_private(screen->chat, id, NULL, &channel))
+               ? channel_info_life(&channel)
+               : 0;
+}
+
+static uint64_t find_public(struct log_screen *screen, struct bytes id)
+{
+    struct channel_info channel;
+    return is_found(screen, chat_find_channel(screen->chat, id, &channel))
                ? channel_info_life(&channel)
                : 0;
 }
@@ -198,12 +261,9 @@ static uint64_t find_private(struct log_screen *screen, const struct command *co
 static uint64_t find_doubtful_public(struct log_screen *screen, const struct command *command,
                                      struct join_change *change)
 {
-    struct channel_info channel;
-    if (join_change_decode(command->value, change) != 0 ||
-        !is_found(screen, chat_find_channel(screen->chat, change->channel_id, &channel))) {
-        return 0;
-    }
-    const uint64_t life = channel_info_life(&channel);
+    const uint64_t life = join_change_decode(command->value, change) == 0
+                              ? find_public(screen, change->channel_id)
+                              : 0;
     return may_be_lost(screen, RECORD_KEY(conversation_record, life)) ? life : 0;
 }
 
@@ -211,7 +271,7 @@ static uint64_t find_doubtful_public(struct log_screen *screen, const struct com
  * but a lost one would get all of it. */
 static bool is_doubtful_addition(struct log_screen *screen, const struct command *command)
 {
-    const uint64_t life = find_private(screen, command);
+    const uint64_t life = find_private(screen, command->channel_id);
     bool is_doubtful =
         may_be_lost(screen, RECORD_KEY(conversation_record, life)) ||
         has_key(&screen->revoked, RECORD_KEY(member_record, life, command->guard.subject));
@@ -230,7 +290,7 @@ static bool is_doubtful_takeover(struct log_screen *screen, const struct command
     if ((command->reach & (REACH_MANAGE | REACH_ACCESS)) != 0) {
         return false;
     }
-    const uint64_t life = find_private(screen, command);
+    const uint64_t life = find_private(screen, command->channel_id);
     const struct bytes sender = {command->guard.subject, ACCOUNT_KEY_BYTES};
     struct buf memory[2] = {0};
     struct conversation settings;
@@ -264,7 +324,32 @@ static bool is_doubtful_channel_grant(struct log_screen *screen, const struct co
     }
 }
 
-/* Finds a public channel without its settings, which the sender hides if they have created it. */
+static bool may_lack_members(const struct log_screen *screen, uint64_t life)
+{
+    return may_be_lost(screen, RECORD_KEY(conversation_record, life)) ||
+           may_lack_prefix(screen, RECORD_PREFIX(member_record, life));
+}
+
+static struct conversation read_settings(struct log_screen *screen, uint64_t life)
+{
+    struct conversation settings = {0};
+    (void)is_found(screen, CHAT_READ(screen->chat, NULL, &settings, conversation_record, life));
+    return settings;
+}
+
+/* A lost owner may have passed the private channel on to any member. */
+static bool may_have_owned(struct log_screen *screen, const struct command *command, uint64_t life)
+{
+    const struct record_key sender = RECORD_KEY(member_record, life, command->guard.subject);
+    const struct conversation settings = read_settings(screen, life);
+    if (life == 0 || (settings.flags & CONVERSATION_IS_DIRECT) != 0) {
+        return false;
+    }
+    return has_record(screen, sender) ? settings.owner.size == 0 && may_lack_members(screen, life)
+                                      : may_be_lost(screen, sender);
+}
+
+/* Finds the channel that a refused command would have hidden, if its sender may have owned it. */
 static bool find_hidden(struct log_screen *screen, const struct command *command, struct bytes *id)
 {
     struct move_change move;
@@ -277,31 +362,53 @@ static bool find_hidden(struct log_screen *screen, const struct command *command
                trash.operation == TRASH_PUT) {
         claims = trash.claims;
         *id = trash.channel_id;
-    }
-    struct channel_info channel;
-    if ((claims & (CLAIM_CREATE | CLAIM_MANAGE)) != CLAIM_CREATE ||
-        !is_found(screen, chat_find_channel(screen->chat, *id, &channel))) {
+    } else if (command->kind == COMMAND_DELETE_CHANNEL && !command->is_from_trash) {
+        *id = command->channel_id;
+    } else {
         return false;
     }
-    const uint64_t life = channel_info_life(&channel);
-    struct conversation settings;
-    return may_be_lost(screen, RECORD_KEY(conversation_record, life)) &&
-           is_found(screen, CHAT_READ(screen->chat, NULL, &settings, conversation_record, life)) &&
-           settings.owner.size == 0;
+    const uint64_t life = find_public(screen, *id);
+    if (life == 0) {
+        return may_have_owned(screen, command, find_private(screen, *id));
+    }
+    return (claims & CLAIM_CREATE) != 0 &&
+           may_be_lost(screen, RECORD_KEY(conversation_record, life)) &&
+           read_settings(screen, life).owner.size == 0;
 }
 
-/* Making it private could give it to a sender who never had it. */
-static struct bytes encode_trashing(struct log_screen *screen, const struct command *command,
-                                    struct bytes id)
+/* As find_hidden(), for archiving a private channel or setting its policy. */
+static bool find_restricted(struct log_screen *screen, const struct command *command,
+                            uint64_t *life)
 {
-    const struct trash_change change = {
-        .operation = TRASH_PUT, .channel_id = id, .claims = CLAIM_MANAGE};
-    buf_reset(&screen->replacement);
-    trash_append_command(
-        &change, (struct command){.timestamp_ms = command->timestamp_ms, .guard = command->guard},
-        &screen->replacement);
-    screen->rc = buf_failed(&screen->replacement) ? ERR_NOMEM : screen->rc;
-    return buf_bytes(&screen->replacement);
+    struct policy_change policy;
+    if (command->kind == COMMAND_SET_POLICY && policy_change_decode(command->value, &policy) == 0) {
+        *life = find_private(screen, policy.channel_id);
+    } else if (command->kind == COMMAND_ATTEND && command->operation == ATTENTION_ARCHIVE &&
+               command->setting != 0) {
+        *life = find_private(screen, command->channel_id);
+    } else {
+        return false;
+    }
+    return may_have_owned(screen, command, *life);
+}
+
+/* Apply would delete the channel with its last member, who may be the last only by the loss. */
+static bool find_last_leaver(struct log_screen *screen, const struct command *command,
+                             struct record_key *out)
+{
+    if (command->kind != COMMAND_REMOVE_MEMBER) {
+        return false;
+    }
+    const uint64_t life = find_private(screen, command->channel_id);
+    uint8_t subject[ACCOUNT_KEY_BYTES];
+    account_subject_key(command->payload, subject);
+    *out = RECORD_KEY(member_record, life, subject);
+    const struct conversation settings = read_settings(screen, life);
+    const bool is_allowed = (settings.flags & CONVERSATION_IS_DIRECT) == 0 &&
+                            (memcmp(subject, command->guard.subject, sizeof(subject)) == 0 ||
+                             (command->reach & (REACH_MANAGE | REACH_ACCESS)) != 0);
+    return is_allowed && settings.member_count == 1 && may_lack_members(screen, life) &&
+           has_record(screen, *out);
 }
 
 /* Finds the member or guest of a refused removal whose sender may have owned the channel. */
@@ -324,17 +431,60 @@ static bool find_revoked(struct log_screen *screen, const struct command *comman
     if (command->kind != COMMAND_REMOVE_MEMBER) {
         return false;
     }
-    const uint64_t life = find_private(screen, command);
-    const struct record_key sender = RECORD_KEY(member_record, life, command->guard.subject);
-    const struct record_key evidence =
-        has_record(screen, sender) ? RECORD_KEY(conversation_record, life) : sender;
+    const uint64_t life = find_private(screen, command->channel_id);
     account_subject_key(command->payload, subject);
     *out = RECORD_KEY(member_record, life, subject);
-    return may_be_lost(screen, evidence) && has_record(screen, *out);
+    return may_have_owned(screen, command, life) && has_record(screen, *out);
+}
+
+/* ---- after the log ---- */
+
+/* Without its record, a channel stays in the trash until somebody decides. */
+static int trash_channel(struct log_screen *screen, struct bytes id)
+{
+    const struct trash_change change = {.operation = TRASH_PUT,
+                                        .channel_id = id,
+                                        .claims = CLAIM_MANAGE | REACH_PRIVATE | REACH_MANAGE};
+    const uint64_t private_life = find_private(screen, id);
+    const uint64_t life = private_life != 0 ? private_life : find_public(screen, id);
+    revoke_later(screen, RECORD_KEY(trashed_record, life));
+    buf_reset(&screen->replacement);
+    trash_append_command(&change, (struct command){0}, &screen->replacement);
+    if (buf_failed(&screen->replacement)) {
+        return ERR_NOMEM;
+    }
+    struct store_meta meta;
+    struct command_result result;
+    chat_get_meta(screen->chat, &meta);
+    chat_apply_begin(screen->chat);
+    const int rc = chat_apply(screen->chat, meta.applied_index + 1, meta.applied_term,
+                              buf_bytes(&screen->replacement), &result);
+    chat_apply_end(screen->chat);
+    return rc != 0 ? rc : chat_flush(screen->chat, CHAT_FLUSH_NOW, 0);
+}
+
+/* No password has this hash. With an empty one, the account would take no reset invite. */
+static struct bytes encode_locked_account(struct log_screen *screen, struct bytes id)
+{
+    struct buf memory = {0};
+    struct account account;
+    buf_reset(&screen->replacement);
+    if (is_found(screen, chat_find_account(screen->chat, id, &memory, &account))) {
+        if (account.password.size > 0) {
+            account.password =
+                bytes_of_text("$argon2id$v=19$m=19456,t=2,p=1$AAAAAAAAAAAAAAAAAAAAAA$"
+                              "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA");
+        }
+        account.password_index = chat_applied(screen->chat) + 1;
+        RECORD_ENCODE(account_record, &account, &screen->replacement);
+    }
+    screen->rc = buf_failed(&screen->replacement) ? ERR_NOMEM : screen->rc;
+    buf_finish(&memory);
+    return buf_bytes(&screen->replacement);
 }
 
 /* As if they were lost too. A command would delete the channel with its last member. */
-int log_screen_remove_revoked(const struct log_screen *screen, struct store *store)
+static int remove_revoked(struct log_screen *screen, struct store *store)
 {
     struct store_read *read;
     struct store_meta meta;
@@ -345,12 +495,29 @@ int log_screen_remove_revoked(const struct log_screen *screen, struct store *sto
     rc = store->ops->read_meta(read, &meta);
     store->ops->read_end(read);
     for (size_t i = 0; rc == 0 && i < screen->revoked.count; i++) {
-        const struct store_value value = {.key = record_key_bytes(&screen->revoked.items[i]),
-                                          .is_deleted = true};
+        struct store_value value = {.key = record_key_bytes(&screen->revoked.items[i])};
+        struct key_parts parts;
+        if (record_type_of(value.key, &parts) == &account_record) {
+            value.value = encode_locked_account(screen, parts.person);
+        }
+        value.is_deleted = value.value.size == 0;
         const struct store_batch batch = {.values = &value, .value_count = 1, .meta = &meta};
-        rc = store->ops->commit(store, &batch);
+        rc = screen->rc != 0 ? screen->rc : store->ops->commit(store, &batch);
     }
     return rc;
+}
+
+int log_screen_revoke(struct log_screen *screen, struct store *store)
+{
+    int rc = buf_failed(&screen->to_trash) ? ERR_NOMEM : 0;
+    struct bytes ids = buf_bytes(&screen->to_trash);
+    for (struct bytes id; rc == 0 && account_list_next(&ids, &id);) {
+        rc = trash_channel(screen, id);
+    }
+    if (rc == 0) {
+        rc = remove_revoked(screen, store);
+    }
+    return rc != 0 ? rc : screen->rc;
 }
 
 /* ---- entries ---- */
@@ -370,16 +537,13 @@ int log_screen_entry(struct log_screen *screen, struct chat *chat, struct bytes 
 {
     struct command command;
     struct account_change change = {0};
-    struct bytes channel_id = {0};
+    struct record_key key;
     screen->chat = chat;
     screen->index = chat_applied(chat) + 1;
     if (data->size == 0 || command_decode(*data, &command) != 0) {
         return 0;
     }
-    const bool is_of_account =
-        (command.kind == COMMAND_ACCOUNT || command.kind == COMMAND_ACCOUNT_EXTENDED ||
-         command.kind == COMMAND_GUEST) &&
-        command_read_account(&command, &change) == 0;
+    const bool is_of_account = read_account_change(&command, &change);
     if (is_of_account ? is_doubtful_account_grant(screen, &change)
                       : is_doubtful_channel_grant(screen, &command)) {
         report(screen, *data,
@@ -392,28 +556,63 @@ int log_screen_entry(struct log_screen *screen, struct chat *chat, struct bytes 
                "is applied even to the last admin, because a lost account may have been another; "
                "if none is left, use a new setup code");
         *data = encode_without_admin_roles(screen, command, change);
-    } else if (find_hidden(screen, &command, &channel_id)) {
+    } else if (is_doubtful_erasure(screen, &command)) {
         report(screen, *data,
-               "puts its channel into the trash, because its sender may have created it; to keep "
-               "the channel, restore it before the trash deletes it");
-        *data = encode_trashing(screen, &command, channel_id);
+               "is left out, because the lost account may have been enabled; repeat it if it had "
+               "succeeded");
+        *data = (struct bytes){0};
+    } else if (find_last_leaver(screen, &command, &key)) {
+        report(screen, *data,
+               "removes its member but keeps the channel, which may have had others");
+        revoke_later(screen, key);
+        *data = (struct bytes){0};
     }
     return screen->rc;
 }
 
-int log_screen_take_refusal(struct log_screen *screen, struct bytes data,
-                            enum command_outcome outcome)
+/* A wrong code is counted, so its command succeeds. */
+static bool is_refused(const struct command *command, const struct command_result *result)
 {
+    return result->outcome != COMMAND_OK ||
+           (command->kind == COMMAND_SECOND_FACTOR && result->sequence == SECOND_FACTOR_WRONG_CODE);
+}
+
+int log_screen_take_result(struct log_screen *screen, struct bytes data,
+                           const struct command_result *result)
+{
+    const enum command_outcome outcome = result->outcome;
     struct command command;
     struct record_key key;
-    if (outcome == COMMAND_REFUSED || command_decode(data, &command) != 0) {
+    if (data.size == 0 || outcome == COMMAND_REFUSED || command_decode(data, &command) != 0) {
         return 0; /* invalid in any state */
     }
-    if ((outcome == COMMAND_FORBIDDEN || outcome == COMMAND_CHANNEL_NOT_FOUND) &&
-        find_revoked(screen, &command, &key)) {
-        report(screen, data, "removes its member, because its sender may have owned the channel");
-        return screen->rc != 0 ? screen->rc : add_key(&screen->revoked, key);
+    if (!is_refused(&command, result)) {
+        return 0;
     }
-    report(screen, data, "is refused; repeat it if it had succeeded");
+    const bool is_denied = outcome == COMMAND_FORBIDDEN || outcome == COMMAND_CHANNEL_NOT_FOUND;
+    struct bytes id;
+    uint64_t life;
+    if (is_denied && find_revoked(screen, &command, &key)) {
+        report(screen, data, "removes its member, because its sender may have owned the channel");
+        revoke_later(screen, key);
+    } else if (is_denied && find_hidden(screen, &command, &id)) {
+        report(screen, data,
+               "puts its channel into the trash, because its sender may have owned it; restore or "
+               "delete the channel");
+        account_list_add(&screen->to_trash, id);
+    } else if (is_denied && find_restricted(screen, &command, &life)) {
+        report(screen, data, "archives its channel, because its sender may have owned it");
+        buf_append_u64(&screen->to_archive, life);
+    } else if (find_stale_password(screen, &command, outcome, &id)) {
+        uint8_t owner[ACCOUNT_KEY_BYTES];
+        account_subject_key(id, owner);
+        report(screen, data,
+               "ends the password and the tokens of its account, because it may have replaced "
+               "them; send a reset invite");
+        revoke_later(screen, RECORD_KEY(account_record, id));
+        revoke_later(screen, RECORD_KEY(token_list_record, owner));
+    } else {
+        report(screen, data, "is refused; repeat it if it had succeeded");
+    }
     return screen->rc;
 }

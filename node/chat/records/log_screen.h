@@ -9,6 +9,7 @@
 
 #include "chat/chat.h"
 #include "chat/records/record.h"
+#include "store/gaps.h"
 
 struct log_screen_keys {
     struct record_key *items;
@@ -16,14 +17,17 @@ struct log_screen_keys {
     size_t capacity;
 };
 
-/* Starts zeroed. The caller sets the first three members. */
+/* Starts zeroed. The caller sets the first four members. */
 struct log_screen {
     void (*report)(void *context, struct bytes line);
     void *context;
-    bool has_unnamed_losses; /* any record may be lost */
+    bool has_unnamed_losses; /* any record in the gaps may be lost */
+    struct store_gaps gaps;
 
     struct log_screen_keys lost;
-    struct log_screen_keys revoked; /* what refused removals would have removed */
+    struct log_screen_keys revoked; /* to be removed; an account only loses its password */
+    struct buf to_archive;          /* see struct checker_options */
+    struct buf to_trash;            /* channel ids, as a list (account.h) */
     struct chat *chat;
     uint64_t index; /* these two: of the current entry */
     struct buf replacement;
@@ -40,10 +44,11 @@ bool log_screen_is_needed(const struct log_screen *screen);
 
 /* May replace the next entry's data, until the next call. Without data, the entry is a no-op. */
 int log_screen_entry(struct log_screen *screen, struct chat *chat, struct bytes *data);
-/* For that entry, if apply has refused it. */
-int log_screen_take_refusal(struct log_screen *screen, struct bytes data,
-                            enum command_outcome outcome);
-/* Call it after the last flush, and before checker_repair_after_log(). */
-int log_screen_remove_revoked(const struct log_screen *screen, struct store *store);
+/* For that entry, after apply. */
+int log_screen_take_result(struct log_screen *screen, struct bytes data,
+                           const struct command_result *result);
+/* Carries out the doubtful revocations. If one had been refused, doing so earlier would fail the
+ * commands after it. Call it after the last flush, and before checker_repair_after_log(). */
+int log_screen_revoke(struct log_screen *screen, struct store *store);
 
 #endif

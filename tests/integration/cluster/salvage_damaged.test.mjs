@@ -15,7 +15,8 @@ import { enableTotp, totp } from '../lib/totp.mjs';
 
 const PAGE_BYTES = 4096;
 const MESSAGES = 2100; // beyond two of a channel's sums
-const ROLES = `    owner: {channels: {"*": [read, send, create, manage, moderate]}, kv: {"*": [read, write]}, conversations: [create]}\n`;
+const ROLES = `    owner: {channels: {"*": [read, send, create, manage, moderate]}, kv: {"*": [read, write]}, conversations: [create]}
+    manager: {conversations: [manage]}\n`;
 const BROKEN = randomBytes(150000);
 
 let team;
@@ -215,14 +216,18 @@ test('lost accounts, blocks, members, tokens, hooks and channel rows never widen
   damageRows(19, bytesOf('\0ff', Buffer.from(ids.broken.fileId, 'hex')), 2);
   for (const id of ['long', `\xff${ids.private}`]) damage(bytesOf([id.length, 0], id), { offset: 2 + id.length, width: 2 });
   const report = await salvage();
-  for (const name of ['account "bob"', 'channel "long"', ids.hook.hookId, ids.broken.fileId, 'its owner is now "ann"']) assert.ok(report.includes(name), report);
+  for (const name of ['account "bob"', 'channel "long"', ids.hook.hookId, ids.broken.fileId, 'it has no owner now']) assert.ok(report.includes(name), report);
   await restore();
+  await call('ann', 'ArchiveChannel', { channelId: 'general', isArchived: false });
   for (const who of ['bob', 'eve', 'dee']) assert.notEqual(await outcome(who, 'SendMessage', { channelId: 'general' }), 'OK', who);
   assert.match(await outcomeOf(team.call({}, 'Register', { code: await team.invite(), userId: 'bob', password: PASSWORD })), /USER_EXISTS/);
   people.returned = await team.login('dee');
   for (const who of ['cyd', 'returned']) assert.match(await outcome(who, 'ReadHistory', { channelId: ids.private }), /^NOT_FOUND/);
   assert.equal((await history('ann', ids.private)).map(textOf).at(-1), 'secret');
   assert.equal((await call('ann', 'OpenDirect', { userIds: ['bob'] })).channel.channelId, ids.direct);
+  people.manager = bearer(team.issuer.token('manager', ['manager']));
+  await call('manager', 'SetChannelOwner', { channelId: ids.private, userId: 'ann' });
+  await call('ann', 'ArchiveChannel', { channelId: ids.private, isArchived: false });
   await call('ann', 'AddChannelMembers', { channelId: ids.private, userIds: ['cyd'] });
   await call('ann', 'RemoveChannelMember', { channelId: ids.private, userId: 'bob' });
   assert.equal((await fetch(`http://${node.http}${ids.hook.path}`, { method: 'POST', body: 'posted' })).status, 404);

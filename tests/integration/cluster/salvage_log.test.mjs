@@ -10,6 +10,7 @@ import { runDaemon, until } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
 import { SignOnTeam } from '../lib/sign_on.mjs';
+import { enableTotp, totp } from '../lib/totp.mjs';
 
 const PAGE_BYTES = 4096;
 const ROLES = `    talker: {channels: {"*": [read, send, create]}, conversations: [create]}
@@ -28,15 +29,18 @@ const signOn = (sub) => site.browser().logIn({ sub, preferred_username: sub });
 const userOf = async (userId) => (await call('boss', 'GetUsers', { userIds: [userId] })).users[0];
 const enable = (userId) => outcome('boss', 'SetDisabled', { userId, isDisabled: false });
 const canRead = async (who, channelId) => await outcome(who, 'ReadHistory', { channelId }) === 'OK';
+const send = (who, channelId) => outcome(who, 'SendMessage', { channelId, payload: btoa('in the log') });
+const hasSent = async (who, channelId) => (await call(who, 'ReadHistory', { channelId })).messages.some(({ payload }) => payload === btoa('in the log'));
 
 // Records, by the size of their keys, their tag and their end.
 const account = (id) => ({ size: 3 + id.length, tag: 'au', end: id });
 const member = (id) => ({ size: 23, tag: 'pm', end: createHash('sha256').update(id).digest().subarray(0, 12) });
 const CONVERSATIONS = { size: 11, tag: 'pc' };
 const IDENTITIES = { size: 35, tag: 'ax' };
+const TOKENS = { size: 15, tag: 'ct' };
 const HASH_KEY = { size: 3, tag: 'ak' };
 
-function damage(bytes, { size, tag, end = '', isWholePage = false }) {
+function damage(bytes, { size, tag, end = '', isWholePage = false, isCutOff = false }) {
   const start = Buffer.from(`${String.fromCharCode(size)}\0\0${tag}`);
   for (let at = bytes.indexOf(start); at >= 0; at = bytes.indexOf(start, at + 1)) {
     const [page, value] = [at & -PAGE_BYTES, at + 2 + size];
@@ -44,6 +48,7 @@ function damage(bytes, { size, tag, end = '', isWholePage = false }) {
     if (!isInLeaf || !bytes.subarray(value - end.length, value).equals(Buffer.from(end))) continue;
     for (const i of [3, 4]) bytes[value + i] ^= 4;
     if (isWholePage) bytes.fill(0, page, page + PAGE_BYTES);
+    if (isCutOff) bytes.writeUInt16LE(18, page + 12); // the page seems to have one row
   }
   return bytes;
 }
@@ -54,10 +59,10 @@ async function serve() {
 }
 
 // Leaves the test's commands only in the log, and serves what a salvage makes of that. Resolves to the report.
-async function lose(records) {
+async function lose(...records) {
   const out = join(cluster.dir, 'backup');
   await cluster.stopNode(0);
-  writeFileSync(join(node.dataDir, 'store/data.mdb'), damage(readFileSync(join(healthy, 'store/data.mdb')), records));
+  writeFileSync(join(node.dataDir, 'store/data.mdb'), records.reduce(damage, readFileSync(join(healthy, 'store/data.mdb'))));
   rmSync(out, { force: true });
   const { code, stderr } = await runDaemon(['-config', node.configPath, '-salvage', out, '-skip-damaged']);
   assert.equal(code, 3, stderr);
@@ -73,6 +78,10 @@ async function addPeople() {
   for (const id of ['ann', 'bob', 'cyd', 'gus']) people[id] = await site.team.join(id, ['talker']);
   people.adm = await site.team.join('adm', ['admin']);
   await call('boss', 'SetGuest', { userId: 'gus', isGuest: true });
+  people.fay = await site.team.join('fay', ['talker']);
+  ids.factor = await enableTotp((method, request) => call('fay', method, request));
+  ids.setup = await call('cyd', 'BeginTotp', { password: PASSWORD });
+  ids.reset = (await call('adm', 'CreateInvite', { userId: 'bob' })).code;
   for (const sub of ['dis', 'eve', 'sam']) await signOn(sub);
   await call('boss', 'LinkIdentity', { userId: 'dis', subject: 'second' });
   await call('boss', 'ImportUser', { sourceKey: 'u', userId: 'ivy' });
@@ -119,6 +128,7 @@ after(() => site.destroy());
 
 for (const [what, records, sub] of [
   ['an account with two identities', account('dis'), 'second'], ['an identity', IDENTITIES, 'second'], ['the key of erased identities', HASH_KEY, 'eve'],
+  ['a page of identities', { ...IDENTITIES, isWholePage: true }, 'second'], ['rows that leave no trace', { size: 35, tag: 'az', isCutOff: true }, 'eve'],
 ]) {
   test(`a refused login creates no account after the loss of ${what}`, async () => {
     await enable('sso:newcomers');
@@ -173,8 +183,30 @@ test('the sessions that a new password has ended stay ended', async () => {
 test('nobody registers the id of an account on a lost page', async () => {
   const { code } = await call('boss', 'CreateInvite');
   assert.match(await outcome('nobody', 'Register', { code, userId: 'sam', password: PASSWORD }), /USER_EXISTS/);
-  await lose({ ...account('sam'), isWholePage: true });
+  assert.match(await lose({ ...account('sam'), isWholePage: true }), /account "\w+": now disabled/);
   assert.match(await outcome('nobody', 'Login', { userId: 'sam', password: PASSWORD }), /LOGIN_FAILED/);
+});
+
+test('a refused erasure does not erase a lost account', async () => {
+  assert.match(await outcome('boss', 'EraseUser', { userId: 'cyd' }), /USER_ENABLED/);
+  await lose(account('cyd'));
+  assert.equal(await enable('cyd'), 'OK');
+});
+
+test('a password that was reset with a lost link stays invalid', async () => {
+  await call('nobody', 'Register', { code: ids.reset, password: `new ${PASSWORD}` });
+  assert.match(await lose(TOKENS), /log: entry/);
+  assert.match(await outcome('nobody', 'Login', { userId: 'bob', password: PASSWORD }), /LOGIN_FAILED/);
+  await call('nobody', 'Register', { code: (await call('boss', 'CreateInvite', { userId: 'bob' })).code, password: PASSWORD });
+});
+
+test('a new password or second factor ends the old ways in, though the factor is lost', async () => {
+  await call('cyd', 'ConfirmTotp', { code: totp(ids.setup.secret) });
+  const { code } = await call('boss', 'CreateInvite', { userId: 'fay' });
+  await call('nobody', 'Register', { code, password: `new ${PASSWORD}`, secondFactor: totp(ids.factor.secret, 1) });
+  await lose({ size: 6, tag: 'Tf' }, { size: 6, tag: 'cb' });
+  assert.notEqual(await outcome('nobody', 'Login', { userId: 'cyd', password: PASSWORD }), 'OK');
+  assert.match(await outcome('fay', 'WhoAmI'), /^UNAUTHENTICATED/);
 });
 
 for (const [method, request] of [['SetDisabled', { isDisabled: true }], ['SetRoles', { roles: ['member'] }], ['SetGuest', { isGuest: true }]]) {
@@ -234,6 +266,43 @@ test('a channel that its lost creator has hidden is not public again', async () 
   assert.match(report, /into the trash.*"shared"/);
   await call('boss', 'RestoreChannel', { channelId: 'shared' });
 });
+
+test('what a lost owner has deleted or archived stays closed', async () => {
+  await call('ann', 'DeleteChannel', { channelId: ids.pair });
+  await call('ann', 'ArchiveChannel', { channelId: ids.late, isArchived: true });
+  await lose(member('ann'));
+  assert.deepEqual([await canRead('bob', ids.pair), /ARCHIVED/.test(await send('bob', ids.late))], [false, true]);
+});
+
+test('a channel outlasts the departure of the only member who is not lost', async () => {
+  await call('bob', 'RemoveChannelMember', { channelId: ids.pair, userId: 'bob' });
+  await lose(member('ann'));
+  assert.equal(await canRead('bob', ids.pair), false);
+  await call('boss', 'AddChannelMembers', { channelId: ids.pair, userIds: ['ann'] });
+});
+
+test('a refused deletion costs neither the channel nor its later messages', async () => {
+  for (const [who, method, channelId] of [['cyd', 'TrashChannel', 'shared'], ['ann', 'DeleteChannel', ids.passed]]) {
+    assert.match(await outcome(who, method, { channelId }), /^PERMISSION_DENIED/);
+    assert.equal(await send('bob', channelId), 'OK');
+  }
+  await lose(CONVERSATIONS);
+  const { channels } = await call('boss', 'ListTrash');
+  assert.deepEqual(channels.map(({ deleteUnixMs }) => deleteUnixMs), ['0', '0']);
+  for (const channelId of ['shared', ids.passed]) await outcome('boss', 'RestoreChannel', { channelId });
+  assert.deepEqual([await hasSent('bob', 'shared'), await canRead('bob', ids.passed) && await hasSent('bob', ids.passed)], [true, true]);
+});
+
+for (const isWholePage of [false, true]) {
+  test(`channels on a ${isWholePage ? 'lost' : 'damaged'} page of settings are archived after their last messages`, async () => {
+    assert.equal(await send('bob', 'shared'), 'OK');
+    await enable('dis');
+    await lose({ ...CONVERSATIONS, isWholePage });
+    assert.match(await send('boss', 'closed'), /ARCHIVED/);
+    assert.notEqual(await send('bob', ids.archived), 'OK');
+    assert.deepEqual([await hasSent('boss', 'shared'), (await userOf('dis')).isDisabled], [true, false]);
+  });
+}
 
 test('commands that the loss does not concern are applied', async () => {
   people.new = bearer((await signOn('new')).token);
