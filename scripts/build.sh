@@ -54,7 +54,7 @@ do_format() {
         [[ $file == *.[ch] ]] || fail "format: $file is not a C file, and clang-format would garble it"
     done
     (($# > 0)) || mapfile -t files < <(formatted_files)
-    "$program" "${options[@]}" "${files[@]}"
+    printf '%s\0' "${files[@]}" | xargs -0 -n 200 -P "$(nproc)" "$program" "${options[@]}"
 }
 
 do_clean() {

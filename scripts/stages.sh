@@ -5,18 +5,19 @@ set -euo pipefail
 
 # ./do test, with only what setup_quick installs.
 QUICK_STEPS=(format layers unit integration:quick clients:quick e2e:quick)
-# ./do test --rest. The steps that mostly wait come first, and those with the most to prepare last.
-REST_STEPS=(integration:long compat kubernetes clients:long e2e:long chaos mutants asan tsan integration_asan package hosts lint)
+# ./do test --rest. The steps that cannot fill the CPUs come first, so that the background has their idle time. Those
+# with the most to prepare come last.
+REST_STEPS=(chaos kubernetes clients:long compat integration:long e2e:long mutants asan tsan integration_asan package hosts lint)
 
 known_stages() {
     printf '%s\n' "${QUICK_STEPS[@]%:*}" "${REST_STEPS[@]%:*}" chart | awk '!seen[$0]++' | xargs
 }
 
-# run_ctest BUILD_DIRECTORY [ARG...]
+# run_ctest BUILD_DIRECTORY [ARG...]: with more jobs than CPUs, because many tests wait for timers or the disk.
 run_ctest() {
     local dir=$1 status=0
     shift
-    ctest --test-dir "$dir" --output-on-failure --no-tests=error -j "$(nproc)" "$@" | tee "$dir/ctest.log" || status=$?
+    ctest --test-dir "$dir" --output-on-failure --no-tests=error -j $(($(nproc) + 2)) "$@" | tee "$dir/ctest.log" || status=$?
     sed -nE 's/.* Test +#[0-9]+: ([^ ]+) .* ([0-9.]+) sec$/\2 \1/p' "$dir/ctest.log" >>"$RAFTOGRAM_FILE_TIMES"
     return "$status"
 }

@@ -4,7 +4,7 @@
 //
 // A file is long if its opening comment has a line "// Long: REASON", and quick otherwise. `./do test` runs the quick
 // ones, which may use only what it installs. A file whose reason says that it "waits" needs little CPU time, so N - 1
-// such files run beside the N others.
+// such files run beside the N others. While the CPUs are idle, further files start, up to 3 N in all.
 //
 // A file that fails is run once more, alone and after the others: on a busy machine a test of real processes may fail
 // by its deadlines. What fails twice fails the run. There is no second try for a file that notes a fault which no busy
@@ -14,17 +14,34 @@
 // $RAFTOGRAM_FILE_TIMES one that gets the seconds and the path of each file.
 import { spawn } from 'node:child_process';
 import { appendFileSync, existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpus, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 
 const JOBS = 3;
+const IDLE_CHECK_MS = 400;
+const IDLE_SHARE_MIN = 0.2;
 const FILE_MS_MAX = 10 * 60 * 1000;
 const SECOND_TRIES_MAX = 6;
 const REPORTS = /ERROR: (Address|Leak)Sanitizer|WARNING: ThreadSanitizer|runtime error: /;
 
 const scratch = mkdtempSync(join(tmpdir(), 'raftogram-run-'));
 const running = new Set();
+
+// With extra CAs, each start of Node.js parses all its certificates, which takes 0.2 s. Only a test that downloads
+// packages needs them.
+const { NODE_EXTRA_CA_CERTS, ...environment } = process.env;
+environment.DOWNLOAD_CA_CERTS ??= NODE_EXTRA_CA_CERTS;
+
+let chargedTicks = 0;
+// The CPU time of the files that have ended since the last call, with the processes that they have waited for.
+function takeCpuSeconds() {
+  const stat = readFileSync('/proc/self/stat', 'latin1');
+  const [user, system] = stat.slice(stat.lastIndexOf(')') + 2).split(' ').slice(13).map(Number);
+  const ticks = user + system - chargedTicks;
+  chargedTicks += ticks;
+  return ticks / 100;
+}
 
 // A process and all that it has started.
 function family(pid) {
@@ -72,7 +89,7 @@ function run(file) {
   const faultsPath = join(scratch, `${encodeURIComponent(file)}.faults`);
   const since = Date.now();
   const child = spawn(process.execPath, ['--test-reporter=tap', file],
-    { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, RAFTOGRAM_TEST_FAULTS: faultsPath } });
+    { stdio: ['ignore', 'pipe', 'pipe'], env: { ...environment, RAFTOGRAM_TEST_FAULTS: faultsPath } });
   running.add(child);
   let output = '';
   let isLate = false;
@@ -101,23 +118,41 @@ function run(file) {
 }
 
 function tell({ file, failed, faults, isPassed }, seconds, count) {
-  console.log(`${isPassed ? 'ok    ' : 'FAILED'} ${seconds.toFixed(1).padStart(6)} s  ${file} (${count} passed)`);
+  console.log(`${isPassed ? 'ok    ' : 'FAILED'} ${seconds.toFixed(1).padStart(6)} s  ${file} (${count} passed, ${takeCpuSeconds().toFixed(1)} s of CPU time)`);
   if (process.env.RAFTOGRAM_FILE_TIMES) appendFileSync(process.env.RAFTOGRAM_FILE_TIMES, `${seconds.toFixed(1)} ${resolve(file)}\n`);
   if (isPassed) return;
   for (const { name, text } of failed) console.log(`\n  ${file}: ${name}\n${text}`);
   if (faults) console.log(`\n  ${file} noted what must not happen on any machine:\n${faults}`);
 }
 
+// Returns a function that gives the share of the CPUs' time that was idle since its last call.
+function watchIdleShare() {
+  const read = () => ({ at: performance.now(), idle: cpus().reduce((sum, { times }, _, all) => sum + times.idle / all.length, 0) });
+  let last = read();
+  return () => {
+    const before = last;
+    last = read();
+    return (last.idle - before.idle) / (last.at - before.at);
+  };
+}
+
 async function runAll(files, jobs) {
   const results = [];
   const idle = files.filter(mostlyWaits);
   const busy = files.filter((file) => !idle.includes(file));
+  const extras = [];
+  const idleShare = watchIdleShare();
+  const timer = setInterval(() => {
+    const file = idleShare() >= IDLE_SHARE_MIN && running.size < 3 * jobs && (idle.shift() ?? busy.shift());
+    if (file) extras.push(run(file));
+  }, IDLE_CHECK_MS);
   await Promise.all(Array.from({ length: 2 * jobs - 1 }, async (_, lane) => {
     for (const queue of lane < jobs ? [busy, idle] : [idle]) {
       while (queue.length > 0) results.push(await run(queue.shift()));
     }
   }));
-  return results.filter(({ isPassed }) => !isPassed);
+  clearInterval(timer);
+  return [...results, ...await Promise.all(extras)].filter(({ isPassed }) => !isPassed);
 }
 
 function testFiles(folder) {

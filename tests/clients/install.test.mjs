@@ -13,6 +13,9 @@ import { GO_MODULE, copyCheckout, run } from './lib/programs.mjs';
 const GIT_URL = 'https://example.invalid/raftogram';
 const GIT_MODULE = 'example.invalid/raftogram.git/clients/go';
 
+// run_files.mjs renames the variable.
+const NPM_ENV = { NODE_EXTRA_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS ?? process.env.DOWNLOAD_CA_CERTS };
+
 const read = (file) => readFileSync(join(ROOT, file), 'utf8');
 
 function firstBlock(file, language) {
@@ -71,7 +74,7 @@ describe('outside the checkout', { concurrency: 3 }, () => {
       // The package gets the tests' versions of Node.js and ws, and the git URL the oldest that it allows.
       const ws = isFromGit ? JSON.parse(read('package.json')).dependencies.ws.replace('^', '') : JSON.parse(read('node_modules/ws/package.json')).version;
       writeFileSync(join(cwd, 'package.json'), JSON.stringify({ overrides: { ws } }));
-      await run(['npm', 'install', '--no-audit', '--no-fund', isFromGit ? `git+file://${repository}` : packageFile('.tgz')], { cwd });
+      await run(['npm', 'install', '--no-audit', '--no-fund', isFromGit ? `git+file://${repository}` : packageFile('.tgz')], { cwd, env: NPM_ENV });
       return ['main.mjs', [isFromGit ? oldestNode() : process.execPath, 'main.mjs']];
     },
 

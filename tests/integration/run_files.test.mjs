@@ -49,7 +49,7 @@ describe('a suite', () => { test('a claim', () => { ${BODIES[name]}; }); test('a
 test('a file that fails once passes at its second try, and that is told', () => {
   const { status, stdout, notes } = run('good', 'late');
   assert.equal(status, 0, stdout);
-  assert.match(stdout, /^FAILED +\S+ s {2}late\.test\.mjs \(1 passed\)$/m);
+  assert.match(stdout, /^FAILED +\S+ s {2}late\.test\.mjs \(1 passed, [\d.]+ s of CPU time\)$/m);
   assert.match(stdout, /late\.test\.mjs: a suite > a claim\n[^]*too late/);
   assert.equal(notes, 'passed only at the second try: late.test.mjs: a suite > a claim\n');
   assert.match(stdout, /\nall 2 files passed\n$/);
@@ -98,6 +98,21 @@ await until('all to have started', () => ${JSON.stringify(names)}.every((name) =
 `);
   }
   const { status, stdout } = runner(['--jobs', '2', 'together'], { RAFTOGRAM_SECOND_TRIES: '' });
+  assert.equal(status, 0, stdout);
+  assert.doesNotMatch(stdout, /FAILED/);
+});
+
+test('further files start while the CPUs are idle', () => {
+  mkdirSync(join(folder, 'idle'));
+  for (const name of ['one', 'two']) {
+    writeFileSync(join(folder, `idle/${name}.test.mjs`), `import { existsSync, writeFileSync } from 'node:fs';
+import { until } from '${join(ROOT, 'tests/integration/lib/cluster.mjs')}';
+writeFileSync('${name}.started', '');
+await until('both to have started', () => existsSync('one.started') && existsSync('two.started'));
+`);
+  }
+  writeFileSync(join(folder, 'idle.cjs'), "require('node:os').cpus = () => [{ times: { idle: performance.now() } }];");
+  const { status, stdout } = runner(['--jobs', '1', 'idle'], { RAFTOGRAM_SECOND_TRIES: '', NODE_OPTIONS: '--require ./idle.cjs' });
   assert.equal(status, 0, stdout);
   assert.doesNotMatch(stdout, /FAILED/);
 });
