@@ -165,7 +165,8 @@ typedef void (*backups_report_fn)(void *context, const char *line);
 int backups_verify(struct backups *backups, backups_report_fn report, void *context,
                    struct backups_verified *out);
 /* The same for `count` of the BACKUPS_SLICES, from `first` on. An object stays in its slice.
- * Removes no mark, and must be able to write. */
+ * Even with a `count` of 0, it looks the chunks of each head up in the listing. Removes no mark,
+ * and must be able to write. */
 int backups_verify_slices(struct backups *backups, unsigned first, unsigned count,
                           backups_report_fn report, void *context, struct backups_verified *out);
 /* Follows a backups_take(), which rewrites what the marked backups share with the live data.

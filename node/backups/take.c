@@ -147,12 +147,25 @@ static bool is_base_enough(const struct take *take)
     return writer_is_unchanged(&take->writer) && !take->has_leftovers && is_own && is_past;
 }
 
+/* Sending the chunks again would hide the damage, which older backups may have too. */
+static int check_base(struct take *take)
+{
+    if (take->base.has[RUN_DAMAGED] || !writer_misses_chunks(&take->writer)) {
+        return 0;
+    }
+    take->base.has[RUN_DAMAGED] = take->writer.is_base_suspect = true;
+    bool is_pruned;
+    const int rc = run_find_unlisted(take->backups, &take->base, &is_pruned);
+    return rc != 0 || is_pruned ? rc : run_mark(take->backups, &take->base, RUN_DAMAGED);
+}
+
 static int write_backup(struct take *take)
 {
     struct writer *writer = &take->writer;
     struct backups_taken *result = &take->result;
     int rc =
         writer_init(writer, take->backups, take->run.id, take->base.id != 0 ? &take->base : NULL);
+    rc = rc == 0 ? check_base(take) : rc;
     rc = rc == 0 ? writer_add_store(writer, take->read, take->source->scratch_dir) : rc;
     if (rc == 0) {
         rc = writer_add_files(writer, take->source, take->read, &result->missing_file_count);

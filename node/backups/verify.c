@@ -136,7 +136,7 @@ static int check_run(struct verify *verify, const struct run *run)
     verify->result.backup_count++;
     verify->has_suspicion |= run->has[RUN_DAMAGED] && verify->mode != VERIFY_SLICES;
     if (!is_in_slices(verify, (uint8_t)run->id)) {
-        return 0;
+        return run->is_head && !run->has[RUN_DAMAGED] ? look_for_missing(verify, run) : 0;
     }
     int rc = look_for_missing(verify, run);
     for (enum run_part part = RUN_CLAIM; part <= RUN_DONE && rc == 0; part++) {

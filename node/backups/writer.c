@@ -59,6 +59,18 @@ void writer_finish(struct writer *writer)
     (void)ZSTD_freeCCtx(writer->zstd);
 }
 
+bool writer_misses_chunks(const struct writer *writer)
+{
+    for (size_t i = 0; i < writer->known.count; i++) {
+        const struct chunk *known = &writer->known.items[i];
+        const struct chunk *stored = chunks_find(&writer->stock, known);
+        if (stored == NULL || stored->stored_size != known->stored_size) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool writer_is_unchanged(const struct writer *writer)
 {
     return writer->has_base_index && !writer->is_base_suspect && !writer->has_written &&
@@ -126,8 +138,7 @@ int writer_reuse(struct writer *writer, const uint8_t source[CHUNK_HASH_BYTES], 
     if (stored == NULL) {
         return 0;
     }
-    const bool is_trusted = !writer->is_base_suspect && stored->stored_size == known->stored_size;
-    return adopt(writer, *known, stored, is_trusted, is_reused);
+    return adopt(writer, *known, stored, !writer->is_base_suspect, is_reused);
 }
 
 /* ---- new chunks ---- */

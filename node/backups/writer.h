@@ -27,6 +27,8 @@ struct writer {
 int writer_init(struct writer *writer, struct backups *backups, uint64_t run,
                 const struct run *base);
 void writer_finish(struct writer *writer);
+/* True if the listing lacks a chunk of the base, or gives it another size. */
+bool writer_misses_chunks(const struct writer *writer);
 
 /* Adds the base's chunk of that source, if it is intact. */
 int writer_reuse(struct writer *writer, const uint8_t source[CHUNK_HASH_BYTES], bool *is_reused);

@@ -96,6 +96,14 @@ static int reserve(void *context, uint64_t bytes)
     return atomic_load(&keeper->board->is_on_data_disk) ? keeper_reserve(keeper, bytes) : 0;
 }
 
+static void log_finding(void *context, const char *line)
+{
+    log_warn("backups",
+             "the destination of backups has damage; check its disk, and that nothing else deletes "
+             "there, such as a lifecycle rule",
+             LOG_STR("event", "backup_damaged"), LOG_STR("finding", line));
+}
+
 /* ---- beginning and end ---- */
 
 static int begin(struct run *run, struct keeper *keeper, char *failure)
@@ -268,12 +276,12 @@ static int store_backup(struct run *run, const struct backups_author *author, ui
     return rc;
 }
 
-enum run_result run_take(struct keeper *keeper, bool ends_histories, struct backups_taken *out,
+enum run_result run_take(struct keeper *keeper, enum run_cause cause, struct backups_taken *out,
                          uint64_t *index)
 {
     const uint64_t begun_ns = board_now_ns();
     struct run run;
-    struct backups_author author = {.ends_histories = ends_histories};
+    struct backups_author author = {.ends_histories = cause == RUN_FOR_OWNERSHIP};
     struct backups_entry own = {0};
     describe_author(keeper, &author);
     int rc = begin(&run, keeper, keeper->run_error);
@@ -281,7 +289,14 @@ enum run_result run_take(struct keeper *keeper, bool ends_histories, struct back
         rc = look_back(&run, &author, &own);
     }
     *index = chat_applied(keeper->board->dispatch->chat);
-    if (rc == 0 && !ends_histories && is_unchanged(keeper, &own, *index)) {
+    const bool is_current = rc == 0 && !author.ends_histories && is_unchanged(keeper, &own, *index);
+    struct backups_verified verified = {0};
+    if (is_current && cause == RUN_ON_REQUEST) {
+        /* Whoever asks is about to rely on it, so its objects must at least be there. */
+        keeper_set_waiting(keeper, true);
+        rc = backups_verify_slices(run.backups, 0, 0, log_finding, NULL, &verified);
+    }
+    if (rc == 0 && is_current && verified.damaged_count == 0) {
         *out = (struct backups_taken){.is_unchanged = true, .backup = own};
     } else if (rc == 0) {
         rc = store_backup(&run, &author, *index, out);
@@ -301,12 +316,6 @@ enum run_result run_take(struct keeper *keeper, bool ends_histories, struct back
 }
 
 /* ---- verification and pruning ---- */
-
-static void log_finding(void *context, const char *line)
-{
-    log_warn("backups", "the destination of backups has damage; check its disk",
-             LOG_STR("event", "backup_damaged"), LOG_STR("finding", line));
-}
 
 enum run_result run_verify(struct keeper *keeper, unsigned count)
 {

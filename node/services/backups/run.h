@@ -10,9 +10,11 @@ enum run_result {
     RUN_INTERRUPTED, /* by a shutdown, an erasure or another node's run: nothing is wrong */
 };
 
+enum run_cause { RUN_ON_SCHEDULE, RUN_ON_REQUEST, RUN_FOR_OWNERSHIP };
+
 /* Backs up at least what is applied now. The destination is written from a copy of the store, so it
  * never holds up the store itself. `*index` is the last log entry that the result covers. */
-enum run_result run_take(struct keeper *keeper, bool ends_histories, struct backups_taken *out,
+enum run_result run_take(struct keeper *keeper, enum run_cause cause, struct backups_taken *out,
                          uint64_t *index);
 /* Reads `count` slices, from the next one on. */
 enum run_result run_verify(struct keeper *keeper, unsigned count);

@@ -225,7 +225,7 @@ static void repair(struct keeper *keeper)
     }
 }
 
-static enum run_result store_backup(struct keeper *keeper, bool ends_histories, int64_t begun_ms,
+static enum run_result store_backup(struct keeper *keeper, enum run_cause cause, int64_t begun_ms,
                                     struct backups_taken *taken)
 {
     struct backup_memory *memory = &keeper->memory;
@@ -236,7 +236,7 @@ static enum run_result store_backup(struct keeper *keeper, bool ends_histories, 
     }
     (void)notes_save_memory(keeper->board->dispatch, memory);
     keeper->ownership.was_contested = false;
-    const enum run_result result = run_take(keeper, ends_histories, taken, &success.index);
+    const enum run_result result = run_take(keeper, cause, taken, &success.index);
     if (result == RUN_DONE) {
         memcpy(success.id, taken->backup.id, sizeof(success.id));
         success.missing_file_count = taken->missing_file_count;
@@ -259,8 +259,10 @@ static void take(struct schedule *schedule, const struct requests *requests, int
     const bool has_damage = keeper->inventory.summary.damaged_count > 0;
     struct backups_taken taken = {0};
     atomic_store(&board->running_since_ns, begun_ns);
-    const enum run_result result =
-        store_backup(keeper, requests->takes_ownership, begun_ms, &taken);
+    const enum run_cause cause = requests->takes_ownership ? RUN_FOR_OWNERSHIP
+                                 : requests->has_any       ? RUN_ON_REQUEST
+                                                           : RUN_ON_SCHEDULE;
+    const enum run_result result = store_backup(keeper, cause, begun_ms, &taken);
     /* A pruning lists all chunks and reads all indexes, which an idle node need not repeat. */
     const bool is_pruned = !has_damage && strcmp(schedule->pruned_id, taken.backup.id) == 0;
     /* What a failed run has left may be what fills the destination. */

@@ -49,6 +49,16 @@ test('a bucket whose listing omits new objects is an error, and no reason to try
   assert.equal((await statusOf(cluster, node)).error, '');
 });
 
+const chunkListings = (store) => store.listings.filter(({ prefix }) => !prefix.endsWith('/catalog/')).length;
+
+test('a scheduled run that finds no change does not list the chunks', async (t) => {
+  const { store, cluster, node } = await create(t, '1s');
+  await take(cluster, node);
+  const [sinceMs, before] = [Date.now(), chunkListings(store)];
+  await untilStatus('a later run', cluster, node, ({ lastSuccessUnixMs }) => Number(lastSuccessUnixMs) > sinceMs);
+  assert.equal(chunkListings(store), before);
+});
+
 // polls_test.c shows that a day has at most 750 polls, however often Status is called.
 test('an idle day costs under 2,500 GETs and listings, also with two histories and a large series', async (t) => {
   const { store, cluster, node } = await create(t, '1h');
@@ -63,13 +73,13 @@ test('an idle day costs under 2,500 GETs and listings, also with two histories a
 
   const gets = () => store.requests.filter(({ method }) => method === 'GET');
   const polls = () => gets().filter(({ key }) => key.includes('/node-')).length;
-  async function costOf(work) {
+  async function costOf(work, chunkListingCount = 0) {
     Object.assign(store, { requests: [], listings: [] });
     await work();
-    assert.deepEqual(store.listings.filter(({ prefix }) => !prefix.endsWith('/catalog/')), []);
+    assert.equal(chunkListings(store), chunkListingCount);
     return [gets().length, store.listings.length];
   }
-  const run = await costOf(() => take(cluster, node));
+  const run = await costOf(() => take(cluster, node), 1); // a scheduled one costs less
   const watched = await costOf(() => untilStatus('polls', cluster, node, () => polls() >= 4));
   const day = run.map((count, i) => 24 * count + 750 * watched[i] / polls());
   assert.ok(Math.max(...day) < 2500, `${day} GETs and listings`);

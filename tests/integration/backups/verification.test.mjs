@@ -66,6 +66,14 @@ test('a backup that cannot be repaired shows until it is pruned, and is tried on
   await untilStatus('the pruning', cluster, node, ({ damagedCount }) => damagedCount === 0);
 });
 
+test('backup now does not take a backup whose objects are gone for unchanged', async (t) => {
+  const [cluster, node] = await create(t);
+  await change(cluster, node);
+  for (const path of objectsOf(node, /\/data\//)) rmSync(path);
+  await offline(node, ['fetch', (await take(cluster, node)).backupId, join(cluster.dir, 'fetched')]);
+  await node.process.event('backup_damaged');
+});
+
 test('an older backup that vanishes shows as damaged until it is given up', async (t) => {
   const [cluster, node] = await create(t, { verify_every: '1s' });
   const lost = await change(cluster, node);

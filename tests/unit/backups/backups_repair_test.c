@@ -184,6 +184,18 @@ static void test_a_destination_that_is_too_full_for_marks_is_pruned(void **state
     assert_int_equal(count_damaged(bench.other), 0);
 }
 
+static void test_every_slice_and_every_run_marks_a_backup_that_lacks_chunks(void **state)
+{
+    struct node *node = start(2, 2, 20, false);
+    struct backups_verified verified;
+    (void)take(bench.other, node);
+    delete_all("data/*");
+    assert_int_equal(backups_verify_slices(bench.other, 0, 0, ignore, NULL, &verified), 0);
+    delete_all("catalog/*-damaged");
+    (void)take(bench.other, node);
+    delete_all("catalog/v1-00000001-*-damaged"); /* which fails if there is none */
+}
+
 static void test_any_harm_to_any_object_is_repaired(void **state)
 {
     struct node *node = start(2, 2, 20, false);
@@ -580,6 +592,7 @@ int main(void)
         TEST(test_a_backup_of_the_last_release_may_go_without_a_trace),
         LOCKED(test_a_pruning_spares_an_unlisted_latest_backup_without_a_manifest),
         TEST(test_a_destination_that_is_too_full_for_marks_is_pruned),
+        TEST(test_every_slice_and_every_run_marks_a_backup_that_lacks_chunks),
         TEST(test_an_error_of_one_transfer_marks_nothing),
         TEST(test_the_slices_read_each_chunk_once),
         ENCRYPTED(test_the_digest_with_a_key_is_hmac),
