@@ -276,6 +276,16 @@ groups:
           summary: "{{ $labels.instance }}: {{ $value }} of the kept backups cannot be restored in full"
           description: The node has not repaired them. raftogramctl backup list names them. Check the destination's disk or store.
 
+      - alert: RaftogramBackupVanished
+        # A node finds this within seconds of its start, before the first scrape.
+        expr: >
+          increase(raftogram_backup_vanished_total[1d]) > 0
+          or (raftogram_backup_vanished_total > 0 and time() - process_start_time_seconds < 86400)
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }}: the last backup has vanished, and earlier ones may have too"
+          description: The node takes a new one. Unless you changed the disk, find out what deletes there. See raftogramctl backup list.
+
       - alert: RaftogramBackupsNotVerified
         # Until the first complete pass, the time counts from the node's start.
         expr: >

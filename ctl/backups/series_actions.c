@@ -98,7 +98,8 @@ static void print_table(const struct series_session *session)
 
 static int list(struct series_session *session)
 {
-    if (!session->has_cluster && series_is_dir_relative(session)) {
+    if (session->has_cluster ? session->count == 0 && !session->arguments->is_json
+                             : series_is_dir_relative(session)) {
         (void)series_refuse_empty(session);
     }
     if (session->arguments->is_json) {
@@ -143,6 +144,10 @@ int series_verify(struct series_session *session)
     } else {
         printf("%" PRIu64 " of %" PRIu64 " backups are intact (%s read)\n",
                result.backup_count - result.damaged_count, result.backup_count, size);
+    }
+    if (result.vanished_count > 0 && result.is_unrecorded) {
+        complain("the unlisted backups were not checked; fetch -skip-damaged uses those that have "
+                 "an intact index");
     }
     if (result.damaged_count > 0 && !result.is_unrecorded) {
         complain("the next backup sends again what it needs; raftogramctl backup now takes one");

@@ -210,7 +210,8 @@ static int remove_backups(const struct pruning *pruning, bool ends)
         is_left |= report_former_series(pruning) && !ends;
     }
     if (result.is_deferred) {
-        complain("no data was freed, since an unfinished or damaged backup may need it; prune "
+        complain("the contents were not freed, since an unfinished, unlisted or damaged backup may "
+                 "need them; prune "
                  "again after the next backup");
     }
     return is_left ? EXIT_REFUSED : EXIT_DONE;

@@ -62,25 +62,35 @@ int manifest_decode(struct bytes data, struct manifest *out)
     return ERR_CORRUPT;
 }
 
-/* An earlier manifest is of no use: the marks of what was pruned since are gone. */
-int manifest_read(struct backups *backups, const struct catalog *catalog, struct manifest *out)
+static int read_from(struct backups *backups, const struct run *run, struct manifest *out)
 {
-    const struct run *newest = NULL;
-    for (size_t i = 0; i < catalog->count; i++) {
-        const struct run *run = &catalog->runs[i];
-        newest = run_is_backup(run) || run_has_lost_claim(run) ? run : newest;
-    }
-    *out = (struct manifest){0};
-    if (newest == NULL || !newest->has[RUN_ORIGIN]) {
-        return 0;
-    }
     struct buf data = {0};
-    int rc = part_read(backups, newest, RUN_ORIGIN, &data);
+    int rc = run->has[RUN_ORIGIN] ? part_read(backups, run, RUN_ORIGIN, &data) : ERR_CORRUPT;
     if (rc == 0) {
         rc = manifest_decode(buf_bytes(&data), out);
     }
     buf_finish(&data);
     return rc == ERR_CORRUPT ? 0 : rc;
+}
+
+/* The marks of what was pruned since an earlier manifest are gone. So one of those helps only if it
+ * has lost its claim, since marks are then not relied on. */
+int manifest_read(struct backups *backups, const struct catalog *catalog, struct manifest *out)
+{
+    bool is_newest = true;
+    int rc = 0;
+    *out = (struct manifest){0};
+    for (size_t i = catalog->count; rc == 0 && out->entries == NULL && i-- > 0;) {
+        const struct run *run = &catalog->runs[i];
+        if (run_is_backup(run)) {
+            return is_newest ? read_from(backups, run, out) : 0;
+        }
+        if (run_has_lost_claim(run)) {
+            is_newest = false;
+            rc = read_from(backups, run, out);
+        }
+    }
+    return rc;
 }
 
 void manifest_finish(struct manifest *manifest)

@@ -46,6 +46,7 @@ struct board {
     atomic_uint_fast64_t running_since_ns; /* 0: no backup runs */
     atomic_uint_fast64_t waiting_since_ns; /* for the destination; 0: it does not wait */
     atomic_uint_fast64_t failures;
+    atomic_uint_fast64_t vanished;
     atomic_uint_fast64_t stored_bytes;
     atomic_int copy_stage;
     atomic_bool is_copy_obsolete;

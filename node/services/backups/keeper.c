@@ -370,6 +370,7 @@ void keeper_list(struct keeper *keeper, bool is_urgent)
                          keeper->ownership.state == OWNERSHIP_DENIED);
     keeper_set_waiting(keeper, false);
     if (!was_gone && inventory->is_gone && inventory->lost_id[0] != '\0') {
+        atomic_fetch_add(&keeper->board->vanished, 1);
         log_warn("backups",
                  "the last backup has vanished, and earlier ones may have too: let nothing else "
                  "delete in the destination, such as a lifecycle rule",

@@ -116,6 +116,7 @@ struct backup_metrics {
     uint64_t damaged;
     uint64_t histories;
     uint64_t failures;
+    uint64_t vanished;
     uint64_t stored_bytes;
     bool is_failing;
     bool is_unowned;
@@ -140,6 +141,8 @@ static const struct metric metric_rows[] = {
         "1 if the last backup has failed or lacks files, or its destination does not respond."),
     ROW(COUNTER, failures, "backup_failures_total",
         "Backups, prunings and checks of the destination that have failed on this node."),
+    ROW(COUNTER, vanished, "backup_vanished_total",
+        "Times that the last backup has vanished from the destination."),
     ROW(COUNTER, stored_bytes, "backup_stored_bytes_total",
         "Bytes that this node's backups have added to the destination."),
     ROW(FLAG, is_unowned, "backup_unowned", "1 while a moved or copied node prunes no backups."),
@@ -160,6 +163,7 @@ static void read_metrics(void *context, void *figures)
         .damaged = report.message.damaged_count,
         .histories = report.history_count,
         .failures = atomic_load(&board->failures),
+        .vanished = atomic_load(&board->vanished),
         .stored_bytes = atomic_load(&board->stored_bytes),
         .is_failing = report.error[0] != '\0',
         .is_unowned = report.message.is_unowned,

@@ -93,6 +93,7 @@ test('a last backup that has left the catalog is replaced at once', async (t) =>
   const { lastBackupId } = await untilStatus('a backup', cluster, node, (status) => status.lastBackupId !== lost && !status.error);
   assert.equal((await offlineJson(node, ['fetch', lastBackupId, join(cluster.dir, 'fetched')])).messageCount, '1');
   assert.equal((await node.process.event('backup_vanished')).id, lost);
+  assert.equal(await metric(node, 'raftogram_backup_vanished_total'), 1);
 
   await cluster.kill(0);
   for (const [pattern, code] of [[`${lastBackupId}-done`, 0], ['-done', 1]]) {

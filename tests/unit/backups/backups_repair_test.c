@@ -167,6 +167,19 @@ static void test_a_pruning_spares_an_unlisted_latest_backup_without_a_manifest(v
     assert_int_equal(stored_bytes(), bytes);
 }
 
+static void test_an_earlier_manifest_lists_the_backups_if_the_latest_is_lost_too(void **state)
+{
+    struct node *node = start_with_three_backups();
+    strip(3);
+    delete_all("catalog/*-claim*");
+    delete_all("catalog/*-done*");
+    const uint64_t bytes = stored_bytes();
+    assert_true(prune(bench.other).is_deferred);
+    assert_int_equal(stored_bytes(), bytes);
+    (void)take(bench.other, node);
+    assert_int_equal(restore_all(), 3);
+}
+
 static int put_once_pruned(struct destination *destination, struct batch *batch)
 {
     glob_t found = find("catalog/*-index");
@@ -591,6 +604,7 @@ int main(void)
         TEST(test_a_pruned_backup_stays_away_and_leaves_no_lasting_mark),
         TEST(test_a_backup_of_the_last_release_may_go_without_a_trace),
         LOCKED(test_a_pruning_spares_an_unlisted_latest_backup_without_a_manifest),
+        LOCKED(test_an_earlier_manifest_lists_the_backups_if_the_latest_is_lost_too),
         TEST(test_a_destination_that_is_too_full_for_marks_is_pruned),
         TEST(test_every_slice_and_every_run_marks_a_backup_that_lacks_chunks),
         TEST(test_an_error_of_one_transfer_marks_nothing),
