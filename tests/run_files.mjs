@@ -4,7 +4,7 @@
 //
 // A file is long if its opening comment has a line "// Long: REASON", and quick otherwise. `./do test` runs the quick
 // ones, which may use only what it installs. A file whose reason says that it "waits" needs little CPU time, so N - 1
-// such files run beside the N others. While the CPUs are idle, further files start, up to 3 N in all.
+// such files run beside the N others. While the CPUs are idle, further files start, up to 3 N in all, unless N is 1.
 //
 // A file that fails is run once more, alone and after the others: on a busy machine a test of real processes may fail
 // by its deadlines. What fails twice fails the run. There is no second try for a file that notes a fault which no busy
@@ -14,7 +14,7 @@
 // $RAFTOGRAM_FILE_TIMES one that gets the seconds and the path of each file.
 import { spawn } from 'node:child_process';
 import { appendFileSync, existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync } from 'node:fs';
-import { cpus, tmpdir } from 'node:os';
+import { availableParallelism, cpus, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 
@@ -136,14 +136,21 @@ function watchIdleShare() {
   };
 }
 
+// In a container, the idle CPUs may be those of the host.
+function mayUseAllCpus() {
+  const quotas = ['/sys/fs/cgroup/cpu.max', '/sys/fs/cgroup/cpu/cpu.cfs_quota_us'].filter((path) => existsSync(path));
+  return availableParallelism() >= cpus().length && !quotas.some((path) => /^\d/.test(readFileSync(path, 'utf8')));
+}
+
 async function runAll(files, jobs) {
   const results = [];
   const idle = files.filter(mostlyWaits);
   const busy = files.filter((file) => !idle.includes(file));
+  const filesMax = jobs > 1 && mayUseAllCpus() ? 3 * jobs : 0;
   const extras = [];
   const idleShare = watchIdleShare();
   const timer = setInterval(() => {
-    const file = idleShare() >= IDLE_SHARE_MIN && running.size < 3 * jobs && (idle.shift() ?? busy.shift());
+    const file = idleShare() >= IDLE_SHARE_MIN && running.size < filesMax && (idle.shift() ?? busy.shift());
     if (file) extras.push(run(file));
   }, IDLE_CHECK_MS);
   await Promise.all(Array.from({ length: 2 * jobs - 1 }, async (_, lane) => {

@@ -86,36 +86,28 @@ test('each file of a folder is either quick or long, by its opening comment', ()
   assert.deepEqual(ran(), ['marked', 'plain']);
 });
 
-test('a file that mostly waits runs beside the others', () => {
-  mkdirSync(join(folder, 'together'));
-  const names = ['a', 'b', 'waiting'];
-  for (const name of names) {
-    writeFileSync(join(folder, `together/${name}.test.mjs`), `// Long: it ${name === 'waiting' ? 'waits' : 'works'}.
-import { existsSync, writeFileSync } from 'node:fs';
+// Three files that each wait for the others, with two jobs, on one CPU without a quota that is idle for this share.
+function runTogether(reasons, idleShare) {
+  const names = reasons.map((_, i) => `${idleShare}-${i}`);
+  names.forEach((name, i) => writeFileSync(join(folder, `${name}.test.mjs`), `// Long: it ${reasons[i]}.
+import { readdirSync, writeFileSync } from 'node:fs';
 import { until } from '${join(ROOT, 'tests/integration/lib/cluster.mjs')}';
 writeFileSync('${name}.started', '');
-await until('all to have started', () => ${JSON.stringify(names)}.every((name) => existsSync(name + '.started')));
-`);
-  }
-  const { status, stdout } = runner(['--jobs', '2', 'together'], { RAFTOGRAM_SECOND_TRIES: '' });
+await until('all to have started', () => ${JSON.stringify(names)}.every((name) => readdirSync('.').includes(name + '.started')));
+`));
+  writeFileSync(join(folder, 'machine.cjs'), `require('node:os').cpus = () => [{ times: { idle: ${idleShare} * performance.now() } }];
+const fs = require('node:fs');
+const { existsSync } = fs;
+fs.existsSync = (path) => !String(path).startsWith('/sys/fs/cgroup/') && existsSync(path);`);
+  const { status, stdout } = runner(['--jobs', '2', ...names.map((name) => `${name}.test.mjs`)],
+    { RAFTOGRAM_SECOND_TRIES: '', NODE_OPTIONS: '--require ./machine.cjs' });
   assert.equal(status, 0, stdout);
   assert.doesNotMatch(stdout, /FAILED/);
-});
+}
 
-test('further files start while the CPUs are idle', () => {
-  mkdirSync(join(folder, 'idle'));
-  for (const name of ['one', 'two']) {
-    writeFileSync(join(folder, `idle/${name}.test.mjs`), `import { existsSync, writeFileSync } from 'node:fs';
-import { until } from '${join(ROOT, 'tests/integration/lib/cluster.mjs')}';
-writeFileSync('${name}.started', '');
-await until('both to have started', () => existsSync('one.started') && existsSync('two.started'));
-`);
-  }
-  writeFileSync(join(folder, 'idle.cjs'), "require('node:os').cpus = () => [{ times: { idle: performance.now() } }];");
-  const { status, stdout } = runner(['--jobs', '1', 'idle'], { RAFTOGRAM_SECOND_TRIES: '', NODE_OPTIONS: '--require ./idle.cjs' });
-  assert.equal(status, 0, stdout);
-  assert.doesNotMatch(stdout, /FAILED/);
-});
+test('a file that mostly waits runs beside the others', () => runTogether(['works', 'works', 'waits'], 0));
+
+test('further files start while the CPUs are idle', () => runTogether(['works', 'works', 'works'], 1));
 
 test('a selection without files fails', () => {
   mkdirSync(join(folder, 'empty'));
