@@ -115,7 +115,8 @@ struct backups_source {
     struct backups_author author;
 };
 struct backups_taken {
-    bool is_unchanged; /* nothing was stored: `backup` is the newest, and has this state */
+    bool is_unchanged;     /* nothing was stored: `backup` is the newest, and has this state */
+    bool has_found_damage; /* and has marked the previous backup */
     struct backups_entry backup;
     uint64_t total_bytes;        /* that the backup needs in the destination */
     uint64_t sent_bytes;         /* of those, what this run has written */

@@ -156,7 +156,7 @@ static int remove_unkept(struct prune *prune)
 {
     /* A full destination may take the marks only afterwards. */
     int rc = write_marks(prune);
-    const bool has_marks = rc == 0;
+    bool has_marks = rc == 0;
     if (rc == ERR_CLOSED) {
         return rc;
     }
@@ -170,6 +170,10 @@ static int remove_unkept(struct prune *prune)
     }
     if (rc == 0) {
         rc = remove_parts(prune, 0, RUN_INDEX, RUN_UNREPAIRED);
+    }
+    if (rc == 0 && !has_marks) { /* freeing the chunks takes long, and may be interrupted */
+        has_marks = write_marks(prune) == 0;
+        prune->backups->errand.error[0] = '\0';
     }
     if (rc == 0 && !prune->result.is_deferred) {
         rc = free_chunks(prune);

@@ -156,7 +156,8 @@ static int check_base(struct take *take)
     take->base.has[RUN_DAMAGED] = take->writer.is_base_suspect = true;
     bool is_pruned;
     const int rc = run_find_unlisted(take->backups, &take->base, &is_pruned);
-    return rc != 0 || is_pruned ? rc : run_mark(take->backups, &take->base, RUN_DAMAGED);
+    take->result.has_found_damage = rc == 0 && !is_pruned;
+    return take->result.has_found_damage ? run_mark(take->backups, &take->base, RUN_DAMAGED) : rc;
 }
 
 static int write_backup(struct take *take)

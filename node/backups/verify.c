@@ -124,7 +124,11 @@ static int look_for_missing(struct verify *verify, const struct run *run)
     struct index index = {0};
     const int rc = index_read(verify->backups, run, &index);
     for (size_t i = 0; rc == 0 && i < index.chunks.count; i++) {
-        verify->has_suspicion |= chunks_find(&verify->stock, &index.chunks.items[i]) == NULL;
+        struct chunk *stored = chunks_find(&verify->stock, &index.chunks.items[i]);
+        verify->has_suspicion |= stored == NULL;
+        if (stored != NULL && stored->stored_size != index.chunks.items[i].stored_size) {
+            stored->is_marked = true; /* until it is read */
+        }
     }
     index_finish(&index);
     verify->has_suspicion |= rc == ERR_CORRUPT;
@@ -187,10 +191,15 @@ static void report_lost_claims(struct verify *verify)
     const struct catalog *catalog = &verify->catalog;
     const struct run *newest = catalog_newest(catalog);
     for (size_t i = 0; i < catalog->count; i++) {
-        if (catalog->runs[i].has[RUN_DONE] && (newest == NULL || &catalog->runs[i] > newest)) {
+        const struct run *run = &catalog->runs[i];
+        if ((run->has[RUN_DONE] || run_has_lost_claim(run)) && (newest == NULL || run > newest)) {
             char key[KEY_BYTES];
-            run_write_key(verify->backups, &catalog->runs[i], RUN_CLAIM, 0, key);
-            report(verify, key, "missing; an empty object of this name lists the backup again");
+            run_write_key(verify->backups, run, RUN_CLAIM, 0, key);
+            report(
+                verify, key,
+                run->has[RUN_DONE]
+                    ? "missing; an empty object of this name lists the backup again"
+                    : "missing; fetch -skip-damaged gets this backup until the node takes another");
             verify->result.backup_count++;
             verify->result.damaged_count++;
         }
@@ -384,7 +393,8 @@ static int check_all(struct verify *verify)
     for (int round = 0; round < 2 && rc == 0 && verify->has_suspicion; round++) {
         rc = judge(verify, round == 0);
     }
-    if (rc == 0 && verify->mode == VERIFY_OFFLINE && verify->result.vanished_count == 0) {
+    const bool are_counted = verify->result.vanished_count > 0 && verify->result.is_unrecorded;
+    if (rc == 0 && verify->mode == VERIFY_OFFLINE && !are_counted) {
         report_lost_claims(verify);
     }
     return rc;

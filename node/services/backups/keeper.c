@@ -291,7 +291,9 @@ static void adopt_note(struct keeper *keeper, const struct schedule_note *note)
     const bool has_backup = note->success.unix_ms != memory->success.unix_ms;
     const bool has_slice = note->verification.planned_ms != 0 &&
                            note->verification.planned_ms != memory->verification.planned_ms;
-    if (has_backup) {
+    if (has_backup && note->success.unix_ms == 0 && !keeper->lease.is_unowned) {
+        memory->success.unix_ms = 0; /* the note is lost; the id shows whether the backup is too */
+    } else if (has_backup) {
         memory->success = note->success;
         keeper->run_error[0] = '\0';
     }

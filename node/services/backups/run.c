@@ -308,6 +308,9 @@ enum run_result run_take(struct keeper *keeper, enum run_cause cause, struct bac
                  LOG_U64("bytes", out->total_bytes), LOG_U64("new_bytes", out->sent_bytes),
                  LOG_U64("took_ms", (board_now_ns() - begun_ns) / NS_PER_MS));
     }
+    if (rc == 0 && out->has_found_damage) {
+        log_finding(NULL, "chunks of the previous backup were missing, or had a wrong size");
+    }
     if (rc == 0 && out->missing_file_count > 0) {
         log_warn("backups", "files are lost in files.s3, and so not in the backup: see file verify",
                  LOG_STR("event", "backup_lacks_files"), LOG_U64("count", out->missing_file_count));

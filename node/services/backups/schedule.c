@@ -256,6 +256,7 @@ static void take(struct schedule *schedule, const struct requests *requests, int
     struct keeper *keeper = &schedule->keeper;
     struct backup_memory *memory = &keeper->memory;
     const uint64_t begun_ns = board_now_ns();
+    keeper_list(keeper, true); /* the new backup would hide that the last one has vanished */
     const bool has_damage = keeper->inventory.summary.damaged_count > 0;
     struct backups_taken taken = {0};
     atomic_store(&board->running_since_ns, begun_ns);

@@ -2,7 +2,7 @@
 // Long: it waits for schedules.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { attach } from '../lib/attachments.mjs';
@@ -66,12 +66,17 @@ test('a backup that cannot be repaired shows until it is pruned, and is tried on
   await untilStatus('the pruning', cluster, node, ({ damagedCount }) => damagedCount === 0);
 });
 
-test('backup now does not take a backup whose objects are gone for unchanged', async (t) => {
+test('backup now reports and replaces objects that are gone or truncated, with and without a change', async (t) => {
   const [cluster, node] = await create(t);
   await change(cluster, node);
-  for (const path of objectsOf(node, /\/data\//)) rmSync(path);
-  await offline(node, ['fetch', (await take(cluster, node)).backupId, join(cluster.dir, 'fetched')]);
-  await node.process.event('backup_damaged');
+  const findings = () => node.process.events('backup_damaged').length;
+  const takeOnly = async () => (await take(cluster, node)).backupId;
+  for (const [harm, backUp] of [[rmSync, takeOnly], [truncateSync, takeOnly], [rmSync, change]]) {
+    const before = findings();
+    for (const path of objectsOf(node, /\/data\//)) harm(path);
+    await offline(node, ['fetch', await backUp(cluster, node), join(cluster.dir, 'fetched')]);
+    await until('a finding', () => findings() > before);
+  }
 });
 
 test('an older backup that vanishes shows as damaged until it is given up', async (t) => {
@@ -153,6 +158,15 @@ async function createWithBucket(t, size, keys) {
   await cluster.client(leader).createChannel({ channelId: 'a' });
   return { store, cluster, leader, id: await change(cluster, leader) };
 }
+
+test('a backup right after the loss of the last one, or of the whole bucket, does not hide that', async (t) => {
+  const { store, cluster, leader, id } = await createWithBucket(t, 1);
+  for (const [i, part] of [`${id}-done`, ''].entries()) {
+    for (const key of [...store.objects.keys()].filter((each) => each.includes(part))) store.objects.delete(key);
+    await take(cluster, leader);
+    assert.equal(await metric(leader, 'raftogram_backup_vanished_total'), i + 1);
+  }
+});
 
 test('the nodes of a bucket share the verification, and an object that cannot be read is no damage', async (t) => {
   const { store, cluster, leader, id } = await createWithBucket(t, 3, { verify_every: '1s' });

@@ -176,6 +176,7 @@ static void test_an_earlier_manifest_lists_the_backups_if_the_latest_is_lost_too
     const uint64_t bytes = stored_bytes();
     assert_true(prune(bench.other).is_deferred);
     assert_int_equal(stored_bytes(), bytes);
+    assert_int_equal(count_damaged(bench.other), 1);
     (void)take(bench.other, node);
     assert_int_equal(restore_all(), 3);
 }
