@@ -449,7 +449,7 @@ static int trash_channel(struct log_screen *screen, struct bytes id)
     const uint64_t life = private_life != 0 ? private_life : find_public(screen, id);
     revoke_later(screen, RECORD_KEY(trashed_record, life));
     buf_reset(&screen->replacement);
-    trash_append_command(&change, (struct command){0}, &screen->replacement);
+    trash_append_command(&change, (struct command){.kind = COMMAND_TRASH}, &screen->replacement);
     if (buf_failed(&screen->replacement)) {
         return ERR_NOMEM;
     }
