@@ -59,6 +59,12 @@ end_test() {
     [[ -z ${SUDO_KEEPER:-} ]] || kill "$SUDO_KEEPER" 2>/dev/null || true
 }
 
+report_second_try() {
+    say "test: $1 had failed in the background, with:"
+    tail -n 40 "$PREPARED/$1.failed"
+    echo "passed only at the second try: the background work of $1" >>"$RAFTOGRAM_SECOND_TRIES"
+}
+
 # What has failed in the background is done again here, and reported.
 do_step() {
     local step=$1
@@ -71,6 +77,7 @@ do_step() {
             grep -vE '^\[[0-9]+/[0-9]+\] ' "$PREPARED/$step.passed" || true # without ninja's progress
         else
             call_step prepare "$step"
+            [[ ! -e $PREPARED/$step.failed ]] || report_second_try "$step"
         fi
     fi
     call_step stage "$step"

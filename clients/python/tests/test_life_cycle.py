@@ -27,7 +27,8 @@ def in_children(work, count=1):
             signal.alarm(PATIENCE_S)
             work()
             sys.exit()
-    assert [os.waitpid(child, 0)[1] for child in children] == [0] * count
+    codes = [os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]) for child in children]
+    assert codes == [0] * count, codes
 
 def fails(work, kind, text):
     try:
