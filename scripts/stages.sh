@@ -61,15 +61,14 @@ prepare_mutants() {
     tests/sim/mutants.py --build "$BUILD"
 }
 
-# The simulations and the fuzzers' corpora read no clock, so other work cannot change their results.
 prepare_asan() {
     configure asan
     ninja -C "$BUILD_ASAN"
-    run_ctest "$BUILD_ASAN" -L '^(sim|fuzz)$'
 }
 
+# At the background's priority, the simulations would reach their time limits.
 stage_asan() {
-    run_ctest "$BUILD_ASAN" -LE '^(layers|sim|fuzz)$'
+    run_ctest "$BUILD_ASAN" -LE '^layers$'
 }
 
 prepare_tsan() {
