@@ -35,7 +35,7 @@ usage: ./do COMMAND [ARGUMENT...]
                    whether the mutants apply, layers, man pages, and the quick tests of the changed features.
                    Changes count from BASE: by default the upstream branch, or else main
   check --tree     the same static checks on all files, and clang-tidy on recently changed ones; CI's first step
-  test [--quick]   the quick tests, in under 10 minutes after the build: unit tests, structure, a short
+  test [--quick]   the quick tests, in about 10 minutes after the build: unit tests, structure, a short
                    simulation, and real clusters for each feature, frontend and library, and the web UI.
                    Installs only what these need
   test --rest      all other tests: long files, compat, chaos, mutants, sanitizers, packages, hosts, lint
