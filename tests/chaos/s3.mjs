@@ -205,6 +205,8 @@ async function damage(random) {
   if (harm) note(`damaged ${kind}`, harm);
 }
 
+const hasDamagedEachKind = () => Object.keys(OBJECT_KINDS).every((kind) => counts[`damaged ${kind}`]);
+
 // Faults of nodes take turns.
 let turn = Promise.resolve();
 const exclusively = (fault) => (turn = turn.then(fault));
@@ -219,16 +221,22 @@ async function strike(name, faults, pauseMs, run) {
     note(fault);
     await run(() => faults[fault](random));
     // Faults at this pace end nearly every backup. A lull lets one finish, on top of what the others have left.
+    // They also end the repair that precedes a pruning, so the first lull lasts until there was a mark to damage.
     const backups = counts.backup;
-    if (queue.length === 0) await until('a backup', () => isOver || counts.backup !== backups, { timeout: PATIENCE_MS, every: 100 });
+    const isLullOver = () => isOver || (counts.backup !== backups && hasDamagedEachKind());
+    if (queue.length === 0) await until('a backup', isLullOver, { timeout: PATIENCE_MS, every: 100 });
   }
 }
 
 async function awaitEnd(deadline) {
   const wanted = [...Object.keys({ ...NODE_FAULTS, ...STORE_FAULTS }), 'upload', 'download', 'deletion', 'move to s3', 'move to store', 'backup',
     ...Object.keys(OBJECT_KINDS).map((kind) => `damaged ${kind}`)];
-  await until('every fault and operation to occur', () => violations.length > 0 || (Date.now() > deadline && wanted.every((what) => counts[what])),
-    { timeout: deadline - Date.now() + PATIENCE_MS, every: 100 }).finally(() => { isOver = true; });
+  try {
+    await until('the end of the round', () => violations.length > 0 || Date.now() > deadline, { timeout: ROUND_MS + PATIENCE_MS, every: 100 });
+    for (const what of wanted) await until(`"${what}" to occur`, () => violations.length > 0 || counts[what], { timeout: PATIENCE_MS, every: 100 });
+  } finally {
+    isOver = true;
+  }
 }
 
 // ---- the check at rest ----
@@ -294,14 +302,23 @@ async function verify(random) {
   await awaitEqualBackup(cluster, PATIENCE_MS);
 }
 
-async function runRound(deadline) {
+// So that objects of every kind exist when the damage begins.
+function awaitFirstPruning() {
+  return until('a first pruning', async () => {
+    await send(round, { payload: 'AA==' });
+    return (await store.list('backups/')).some(({ key }) => OBJECT_KINDS.pruned.test(key));
+  }, { timeout: PATIENCE_MS, every: 200 });
+}
+
+async function runRound(milliseconds) {
   round = root.stream(`round ${counts.round ?? 0}`);
   note('round');
   files.length = 0;
   isOver = false;
   await insist(round, 'Messenger/CreateChannel', { channelId: CHANNEL });
+  await awaitFirstPruning();
   await Promise.all([
-    awaitEnd(deadline),
+    awaitEnd(Date.now() + milliseconds),
     work('upload 1', uploadAndAttach, 60), work('upload 2', uploadAndAttach, 60), work('upload 3', uploadAndAttach, 60),
     work('abandon', abandon, 700), work('delete', deleteSome, 200), work('move', move, 200), work('download', downloadOne, 50),
     work('backups', watchBackups, 1000), work('damage', damage, 1000),
@@ -312,7 +329,7 @@ async function runRound(deadline) {
 
 try {
   const deadline = Date.now() + Number(options.minutes) * 60000;
-  while (Date.now() < deadline && violations.length === 0) await runRound(Math.min(deadline, Date.now() + ROUND_MS));
+  while (Date.now() < deadline && violations.length === 0) await runRound(Math.min(deadline - Date.now(), ROUND_MS));
 } catch (error) {
   report('runner', error.stack);
 }
