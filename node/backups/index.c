@@ -134,13 +134,14 @@ int index_read(struct backups *backups, const struct run *run, struct index *out
 }
 
 /* An index is written after all its chunks, so an intact one describes a whole backup. */
-static int recover_run(struct backups *backups, struct run *run)
+int index_recover_run(struct backups *backups, struct run *run)
 {
     struct run found = *run;
     struct index index = {0};
     const int rc = read_with_date(backups, &found, &index);
     if (rc == 0) {
         found.log_index = index.head.meta.applied_index;
+        found.state_hash = found.is_encrypted ? index_lineage(&index) : index.head.state_hash;
         found.has[RUN_CLAIM] = found.has[RUN_DONE] = found.is_unlisted = true;
         *run = found;
     }
@@ -159,7 +160,7 @@ int index_read_catalog(struct backups *backups, struct catalog *catalog)
         const bool is_readable = !run->is_encrypted || backups->key != NULL;
         const bool has_history = run->has[RUN_ORIGIN] || catalog->history_count < 2;
         if (!run_is_backup(run) && run->has[RUN_INDEX] && is_readable && has_history) {
-            rc = recover_run(backups, run);
+            rc = index_recover_run(backups, run);
         }
     }
     catalog_find_histories(catalog);

@@ -20,6 +20,9 @@ void index_encode(const struct index *index, struct buf *out);
 int index_decode(struct bytes data, struct index *out);
 /* The same from the destination. A missing index is ERR_CORRUPT, which sets no error line. */
 int index_read(struct backups *backups, const struct run *run, struct index *out);
+/* If its index is intact, gives `run` its claim and its RUN_DONE, in memory. An unencrypted index
+ * has no date. */
+int index_recover_run(struct backups *backups, struct run *run);
 /* As catalog_read(), but follows backups_accept_unlisted(). */
 int index_read_catalog(struct backups *backups, struct catalog *catalog);
 /* The same for a cluster and those restored from it, and never 0. It reveals nothing else. */

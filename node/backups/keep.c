@@ -32,11 +32,15 @@ static uint64_t period_of(const struct rule *rule, const struct run *run)
     return (run->unix_ms / DAY_MS + DAYS_FROM_MONDAY) / rule->days;
 }
 
-/* A period counts once, also if nodes whose clocks differ take turns. */
+/* A period counts once, also if nodes whose clocks differ take turns. A backup that has lost its
+ * date may be the one of any period that is left. */
 static bool rule_keeps(struct rule *rule, const struct view *view, size_t place)
 {
     const struct run *runs = view->catalog->runs;
     bool is_kept = rule->left > 0;
+    if (runs[place].unix_ms == 0) {
+        return is_kept;
+    }
     for (size_t i = place + 1; is_kept && i < view->catalog->count; i++) {
         is_kept = !view_has(view, i) || period_of(rule, &runs[i]) != period_of(rule, &runs[place]);
     }

@@ -1,6 +1,7 @@
 /* Encodes manifests, and compares the catalog with the newest. */
 #include "backups/manifest.h"
 
+#include "backups/index.h"
 #include "base/errors.h"
 
 #include <assert.h>
@@ -153,8 +154,8 @@ static int relist(struct backups *backups, const struct run *run)
 }
 
 /* The manifest's own run comes last, so an interrupted call still shows that marks are lost. */
-int manifest_relist(struct backups *backups, const struct manifest *manifest,
-                    struct catalog *catalog)
+static int relist_named(struct backups *backups, const struct manifest *manifest,
+                        struct catalog *catalog)
 {
     bool has_changed = false;
     int rc = 0;
@@ -170,4 +171,31 @@ int manifest_relist(struct backups *backups, const struct manifest *manifest,
         }
     }
     return rc == 0 && has_changed ? catalog_read(backups, catalog) : rc;
+}
+
+/* Backups without an origin, such as those of 0.2.0, are in a manifest only once a later one
+ * follows. */
+static int relist_latest(struct backups *backups, struct catalog *catalog)
+{
+    const struct run *newest = catalog_newest(catalog);
+    bool has_changed = false;
+    int rc = 0;
+    for (size_t i = 0; i < catalog->count && rc == 0; i++) {
+        struct run run = catalog->runs[i];
+        if ((newest == NULL || run.id > newest->id) && run_has_lost_claim(&run)) {
+            rc = index_recover_run(backups, &run);
+        }
+        if (rc == 0 && run.is_unlisted) {
+            rc = relist(backups, &run);
+            has_changed = true;
+        }
+    }
+    return rc == 0 && has_changed ? catalog_read(backups, catalog) : rc;
+}
+
+int manifest_relist(struct backups *backups, const struct manifest *manifest,
+                    struct catalog *catalog)
+{
+    const int rc = relist_named(backups, manifest, catalog);
+    return rc == 0 ? relist_latest(backups, catalog) : rc;
 }

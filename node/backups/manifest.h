@@ -38,8 +38,8 @@ bool manifest_has_vanished(const struct manifest *manifest, const struct catalog
                            const struct manifest_entry *entry);
 /* Gives `run` its claim and its RUN_DONE, in memory. */
 void manifest_complete_run(const struct manifest_entry *entry, struct run *run);
-/* Lists the vanished backups again, and updates `catalog`. They count as damaged until they are
- * verified. */
+/* Lists the vanished backups again, also those after the manifest's that have an intact index, and
+ * updates `catalog`. They count as damaged until they are verified. */
 int manifest_relist(struct backups *backups, const struct manifest *manifest,
                     struct catalog *catalog);
 

@@ -195,11 +195,10 @@ static void report_lost_claims(struct verify *verify)
         if ((run->has[RUN_DONE] || run_has_lost_claim(run)) && (newest == NULL || run > newest)) {
             char key[KEY_BYTES];
             run_write_key(verify->backups, run, RUN_CLAIM, 0, key);
-            report(
-                verify, key,
-                run->has[RUN_DONE]
-                    ? "missing; an empty object of this name lists the backup again"
-                    : "missing; fetch -skip-damaged gets this backup until the node takes another");
+            report(verify, key,
+                   run->has[RUN_DONE]
+                       ? "missing; an empty object of this name lists the backup again"
+                       : "missing; fetch -skip-damaged gets this backup if its index is intact");
             verify->result.backup_count++;
             verify->result.damaged_count++;
         }

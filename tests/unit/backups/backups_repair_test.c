@@ -176,9 +176,40 @@ static void test_an_earlier_manifest_lists_the_backups_if_the_latest_is_lost_too
     const uint64_t bytes = stored_bytes();
     assert_true(prune(bench.other).is_deferred);
     assert_int_equal(stored_bytes(), bytes);
-    assert_int_equal(count_damaged(bench.other), 1);
     (void)take(bench.other, node);
-    assert_int_equal(restore_all(), 3);
+    assert_int_equal(restore_all(), 4);
+    assert_int_equal(count_damaged(bench.other), 0);
+}
+
+static void test_a_series_without_empty_files_and_origins_outlives_the_next_backup(void **state)
+{
+    struct node *node = start_with_three_backups();
+    delete_all("catalog/*-claim*");
+    delete_all("catalog/*-done*");
+    delete_all("catalog/*-origin*");
+    (void)take(bench.other, node);
+    assert_int_equal(count_kept((struct backups_keep){.last = 4}), 4);
+    assert_int_equal(restore_all(), 4);
+    assert_int_equal(count_damaged(bench.other), 0);
+}
+
+static void test_backups_without_a_date_stay_until_dated_ones_fill_the_rules(void **state)
+{
+    test_a_series_without_empty_files_and_origins_outlives_the_next_backup(state);
+    assert_int_equal(count_kept((struct backups_keep){.last = 1, .daily = 1, .weekly = 2}), 4);
+    assert_int_equal(count_kept((struct backups_keep){.last = 1, .daily = 1, .weekly = 1}), 1);
+}
+
+static void test_a_vanished_last_backup_brings_no_pruned_one_back_for_long(void **state)
+{
+    struct node *node = start_with_three_backups();
+    assert_int_equal(count_kept((struct backups_keep){.last = 2}), 2);
+    (void)take(bench.other, node);
+    assert_int_equal(count_kept((struct backups_keep){.last = 2}), 2);
+    delete_all("catalog/v1-00000004-*");
+    (void)take(bench.other, node);
+    assert_int_equal(count_kept((struct backups_keep){.last = 2}), 2);
+    assert_int_equal(count_damaged(bench.other), 0);
 }
 
 static int put_once_pruned(struct destination *destination, struct batch *batch)
@@ -605,6 +636,9 @@ int main(void)
         TEST(test_a_pruned_backup_stays_away_and_leaves_no_lasting_mark),
         TEST(test_a_backup_of_the_last_release_may_go_without_a_trace),
         LOCKED(test_a_pruning_spares_an_unlisted_latest_backup_without_a_manifest),
+        ENCRYPTED(test_a_series_without_empty_files_and_origins_outlives_the_next_backup),
+        LOCKED(test_backups_without_a_date_stay_until_dated_ones_fill_the_rules),
+        TEST(test_a_vanished_last_backup_brings_no_pruned_one_back_for_long),
         LOCKED(test_an_earlier_manifest_lists_the_backups_if_the_latest_is_lost_too),
         TEST(test_a_destination_that_is_too_full_for_marks_is_pruned),
         TEST(test_every_slice_and_every_run_marks_a_backup_that_lacks_chunks),

@@ -217,7 +217,7 @@ static void test_verify_takes_no_late_pruning_for_damage(void **state)
     assert_true(at > 8);
 }
 
-static void test_verify_misses_the_claim_of_the_newest_backup(void **state)
+static void test_verify_rewrites_the_claim_of_the_newest_backup(void **state)
 {
     struct node *node = start(3, 2, 300, false);
     (void)take(bench.other, node);
@@ -227,13 +227,12 @@ static void test_verify_misses_the_claim_of_the_newest_backup(void **state)
     assert_int_equal(unlink(found.gl_pathv[2]), 0);
     assert_int_equal(unlink(found.gl_pathv[3]), 0);
     globfree(&found);
-    found = find("catalog/*-origin-*"); /* whose manifest would list it again */
+    found = find("catalog/*-origin-*"); /* so that no manifest helps */
     assert_int_equal(unlink(found.gl_pathv[2]), 0);
     assert_int_equal(unlink(found.gl_pathv[3]), 0);
     globfree(&found);
-    assert_int_equal(count_damaged(bench.other), 1);
-    assert_false(take(bench.other, node).is_unchanged);
     assert_int_equal(count_damaged(bench.other), 0);
+    assert_int_equal(restore_all(), 2);
 }
 
 static void test_the_loss_of_any_object_is_found_or_harmless(void **state)
@@ -476,7 +475,7 @@ int main(void)
         TEST(test_a_pruning_spares_the_base_of_a_later_run),
         TEST(test_verify_and_prune_are_not_misled_by_a_pruning),
         TEST(test_verify_takes_no_late_pruning_for_damage),
-        TEST(test_verify_misses_the_claim_of_the_newest_backup),
+        TEST(test_verify_rewrites_the_claim_of_the_newest_backup),
         TEST(test_the_loss_of_any_object_is_found_or_harmless),
         TEST(test_an_index_of_terabytes_is_read_back),
         TEST(test_a_backup_file_may_be_longer_than_a_snapshot),
