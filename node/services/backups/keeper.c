@@ -237,6 +237,7 @@ static bool is_mounted(struct keeper *keeper)
                                                data_dir, error, sizeof(error))) {
         return true;
     }
+    keeper->may_have_new_disk = true;
     keeper_fail(keeper, keeper->poll_error, error);
     return false;
 }
@@ -347,12 +348,28 @@ bool keeper_poll(struct keeper *keeper, bool takes_ownership)
         return false;
     }
     int rc = poll_ownership(keeper, takes_ownership);
+    keeper->may_have_new_disk |= !board->is_shared && (takes_ownership || rc == ERR_NOT_FOUND);
     /* A mount point without its disk says nothing of where the backups are. */
     atomic_store(&board->is_on_data_disk, rc != ERR_NOT_FOUND && is_on_data_disk(board));
     if (rc == 0 && board->is_shared) {
         rc = poll_lease(keeper);
     }
     return conclude(keeper, rc);
+}
+
+static void report_last_gone(struct keeper *keeper)
+{
+    const char *id = keeper->inventory.lost_id;
+    if (keeper->may_have_new_disk) {
+        log_warn("backups", "the disk lacks the last backup, as if it had been changed",
+                 LOG_STR("event", "backup_disk_changed"), LOG_STR("id", id));
+        return;
+    }
+    atomic_fetch_add(&keeper->board->vanished, 1);
+    log_warn("backups",
+             "the last backup has vanished, and earlier ones may have too: let nothing else "
+             "delete in the destination, such as a lifecycle rule",
+             LOG_STR("event", "backup_vanished"), LOG_STR("id", id));
 }
 
 void keeper_list(struct keeper *keeper, bool is_urgent)
@@ -372,12 +389,9 @@ void keeper_list(struct keeper *keeper, bool is_urgent)
                          keeper->ownership.state == OWNERSHIP_DENIED);
     keeper_set_waiting(keeper, false);
     if (!was_gone && inventory->is_gone && inventory->lost_id[0] != '\0') {
-        atomic_fetch_add(&keeper->board->vanished, 1);
-        log_warn("backups",
-                 "the last backup has vanished, and earlier ones may have too: let nothing else "
-                 "delete in the destination, such as a lifecycle rule",
-                 LOG_STR("event", "backup_vanished"), LOG_STR("id", inventory->lost_id));
+        report_last_gone(keeper);
     }
+    keeper->may_have_new_disk = false;
     if (history_count < 2 && inventory->summary.history_count >= 2) {
         log_warn("backups",
                  "this cluster and a copy of it have both written backups: see raftogramctl status",

@@ -21,6 +21,7 @@ struct keeper {
     struct polls polls;
     unsigned overtaken_count; /* runs in a row that have met another process, or seemed to */
     bool is_short_of_space;   /* keeper_reserve() has refused */
+    bool may_have_new_disk;   /* since the last inventory */
     /* Empty if all is well. A good poll clears the first, any node's backup the second, and any
      * node's verification the third. */
     char poll_error[BACKUPS_PROBLEM_BYTES];

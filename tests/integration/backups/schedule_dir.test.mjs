@@ -114,6 +114,8 @@ test('an emptied folder counts as an unmounted disk, until that is back or backu
   await ctl(['backup', 'own', '-addr', node.grpc]);
   const { error, lastBackupId } = await statusOf(cluster, node);
   assert.deepEqual([error, await listed(node)], ['', [lastBackupId]]);
+  assert.equal(await metric(node, 'raftogram_backup_vanished_total'), 0);
+  assert.equal((await node.process.event('backup_disk_changed')).id, ids[1]);
 });
 
 test('a folder in the data_dir works, unless the node empties it', async (t) => {
