@@ -1,0 +1,121 @@
+/* What the rules of a log screen share: which records are lost, and the report. */
+#include "chat/records/screening.h"
+#include "base/array.h"
+#include "base/errors.h"
+#include "chat/records/record_queries.h"
+#include "chat/records/record_types.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+static int add_key(struct log_screen_keys *keys, struct record_key key)
+{
+    const int rc = ARRAY_RESERVE(&keys->items, keys->count, &keys->capacity);
+    if (rc == 0) {
+        keys->items[keys->count++] = key;
+    }
+    return rc;
+}
+
+bool screen_has_key(const struct log_screen_keys *keys, struct record_key key)
+{
+    for (size_t i = 0; i < keys->count; i++) {
+        if (bytes_equal(record_key_bytes(&keys->items[i]), record_key_bytes(&key))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void log_screen_finish(struct log_screen *screen)
+{
+    free(screen->lost.items);
+    free(screen->revoked.items);
+    store_gaps_finish(&screen->gaps);
+    buf_finish(&screen->to_archive);
+    buf_finish(&screen->to_trash);
+    buf_finish(&screen->replacement);
+}
+
+int log_screen_note_loss(struct log_screen *screen, struct bytes key)
+{
+    struct record_key copy = {0};
+    struct key_parts parts;
+    const struct record_type *type =
+        record_key_copy(key, &copy) == 0 ? record_type_of(key, &parts) : NULL;
+    screen->has_unnamed_losses |= type == NULL;
+    return type != NULL && type->derive == NULL ? add_key(&screen->lost, copy) : 0;
+}
+
+bool log_screen_is_needed(const struct log_screen *screen)
+{
+    return screen->lost.count > 0 || screen->has_unnamed_losses;
+}
+
+static bool is_in_gap(const struct log_screen *screen, struct record_key key, bool is_prefix)
+{
+    return screen->has_unnamed_losses &&
+           store_gaps_have_record(&screen->gaps, record_key_bytes(&key), is_prefix);
+}
+
+bool screen_may_be_lost(const struct log_screen *screen, struct record_key key)
+{
+    return is_in_gap(screen, key, false) || screen_has_key(&screen->lost, key);
+}
+
+bool screen_may_lack_prefix(const struct log_screen *screen, struct record_key prefix)
+{
+    for (size_t i = 0; i < screen->lost.count; i++) {
+        if (bytes_has_prefix(record_key_bytes(&screen->lost.items[i]), record_key_bytes(&prefix))) {
+            return true;
+        }
+    }
+    return is_in_gap(screen, prefix, true);
+}
+
+bool screen_may_lack_any(const struct log_screen *screen, const struct record_type *type)
+{
+    return screen_may_lack_prefix(screen, record_key_make(type, NULL, 0));
+}
+
+bool screen_may_lack_account(const struct log_screen *screen, struct bytes id)
+{
+    return account_is_id(id) && screen_may_be_lost(screen, RECORD_KEY(account_record, id));
+}
+
+/* Keeps the first error. */
+bool screen_is_found(struct log_screen *screen, int rc)
+{
+    screen->rc = screen->rc != 0 || rc == ERR_NOT_FOUND ? screen->rc : rc;
+    return rc == 0;
+}
+
+bool screen_has_record(struct log_screen *screen, struct record_key key)
+{
+    return screen_is_found(screen, chat_get_record(screen->chat, key, NULL));
+}
+
+void screen_revoke_later(struct log_screen *screen, struct record_key key)
+{
+    (void)screen_is_found(screen, add_key(&screen->revoked, key));
+}
+
+void screen_report(struct log_screen *screen, struct bytes data, const char *effect)
+{
+    struct buf line = {0};
+    buf_printf(&line, "log: entry %" PRIu64 " %s (", screen->index, effect);
+    command_describe(data, &line);
+    buf_append_byte(&line, ')');
+    screen->rc = buf_failed(&line) ? ERR_NOMEM : screen->rc;
+    screen->report(screen->context, buf_bytes(&line));
+    buf_finish(&line);
+}
+
+void screen_leave_out_grant(struct log_screen *screen, struct bytes *data)
+{
+    screen_report(
+        screen, *data,
+        "is left out, because it could grant what a lost record denied; repeat it if it had "
+        "succeeded");
+    *data = (struct bytes){0};
+}
