@@ -222,7 +222,10 @@ static int rescue_store(struct salvage *salvage, const char *dir)
     salvage->screen.report = report;
     salvage->screen.context = salvage;
     int rc = store_rescue(dir, &rescue);
-    if (rc == 0 && salvage->screen.has_unnamed_losses) {
+    if (rc == 0) {
+        rc = log_screen_narrow_gaps(&salvage->screen);
+    }
+    if (rc == 0 && salvage->screen.has_gaps_to_close) {
         salvage->repair.gaps = &salvage->screen.gaps;
         salvage->repair.setup_code_hash = hash_setup_code(salvage);
         salvage->repair.has_no_accounts = !salvage->accounts->is_enabled;

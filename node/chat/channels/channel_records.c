@@ -60,7 +60,9 @@ static void restrict_channel(struct checker *checker, uint64_t life)
 
 static void replace_conversation(struct checker *checker, const struct record *lost)
 {
-    restrict_channel(checker, lost->parts.life);
+    if (!checker_is_in_gap(checker, lost->key)) { /* else archive_channels() has done it */
+        restrict_channel(checker, lost->parts.life);
+    }
 }
 
 static void archive_channels(struct checker *checker)

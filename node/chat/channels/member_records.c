@@ -143,30 +143,27 @@ static void guess_settings(struct members *members, struct buf *people, struct c
     out->people = buf_bytes(people);
 }
 
-static bool is_account_lost(struct checker *checker, const struct member *member)
+static bool is_disabled_by_loss(struct checker *checker, const struct member *member)
 {
     const struct bytes id = member->record.subject;
     struct account account;
-    return account_is_id(id) && checker_is_in_gap(checker, RECORD_KEY(account_record, id)) &&
-           CHECKER_FIND(checker, &account, account_record, id) &&
-           (account.flags & ACCOUNT_IS_DISABLED) != 0;
+    struct account_standing standing;
+    if (account_is_id(id) && CHECKER_FIND(checker, &account, account_record, id)) {
+        return checker_is_in_gap(checker, RECORD_KEY(account_record, id)) &&
+               (account.flags & ACCOUNT_IS_DISABLED) != 0;
+    }
+    return checker_is_in_gap(checker, RECORD_KEY(standing_record, member->key)) &&
+           CHECKER_FIND(checker, &standing, standing_record, member->key) &&
+           standing.is_disabled != 0;
 }
 
-/* A member could take the channel over from an owner whom only a gap has disabled. The log
+/* Another member could take the channel over from an owner whom only a loss has disabled. The log
  * still needs that owner. */
 static bool is_owner_lost(struct checker *checker, const struct members *members, struct bytes key)
 {
     const struct member *owner = find_member(members, key);
-    if (owner == NULL || checker_mode(checker) == CHECKER_REPAIRS ||
-        !is_account_lost(checker, owner)) {
-        return owner == NULL;
-    }
-    for (size_t i = 0; i < members->count; i++) {
-        if (!is_account_lost(checker, &members->items[i])) {
-            return true;
-        }
-    }
-    return false;
+    return owner == NULL || (checker_mode(checker) == CHECKER_REPAIRS_AFTER_LOG &&
+                             members->count > 1 && is_disabled_by_loss(checker, owner));
 }
 
 static void reconcile_conversation(struct checker *checker, struct bytes id, uint64_t life,

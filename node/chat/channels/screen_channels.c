@@ -74,7 +74,8 @@ static bool is_doubtful_takeover(struct log_screen *screen, const struct command
         has_other_owner &&
         screen_is_found(screen, CHAT_FIND(screen->chat, &memory[1], &owner, member_record, life,
                                           settings.owner.data)) &&
-        screen_may_lack_account(screen, owner.subject);
+        (screen_may_lack_account(screen, owner.subject) ||
+         screen_may_be_lost(screen, RECORD_KEY(standing_record, settings.owner.data)));
     buf_finish(&memory[0]);
     buf_finish(&memory[1]);
     return is_doubtful;

@@ -51,19 +51,25 @@ int checker_note_damage(struct buf *damaged, struct bytes key, bool is_corrected
     return buf_failed(damaged) ? ERR_NOMEM : 0;
 }
 
-/* With `is_vacant` false, an intact record has the key, so the damage is in the key. */
+/* With `is_vacant` false, a record has the key. In a gap it is a substitute; otherwise it is
+ * intact, so the damage is in the key. */
 static void take_loss(struct checker *checker, struct bytes key, bool is_vacant)
 {
     struct record lost = {0};
     if (record_key_copy(key, &lost.key) == 0) {
         lost.type = record_type_of(record_key_bytes(&lost.key), &lost.parts);
     }
-    if (lost.type == NULL || !is_vacant) {
+    if (lost.type == NULL || (!is_vacant && !checker_is_in_gap(checker, lost.key))) {
         checker_report(checker, FINDING_LOSS, key, none, UNKNOWN_LOSS);
         return;
     }
-    checker_report(checker, FINDING_LOSS, key, none,
-                   lost.type->derive != NULL ? CHECKER_REBUILT : lost.type->if_lost);
+    if (is_vacant || lost.type != &account_record) { /* close_gap() has named an account */
+        checker_report(checker, FINDING_LOSS, key, none,
+                       lost.type->derive != NULL ? CHECKER_REBUILT : lost.type->if_lost);
+    }
+    if (!is_vacant) {
+        return;
+    }
     checker->type = lost.type;
     checker_require(checker, lost.key, none);
     if (lost.type->replace_lost != NULL) {

@@ -24,7 +24,9 @@ struct log_screen {
     bool has_unnamed_losses; /* any record in the gaps may be lost */
     struct store_gaps gaps;
 
-    struct log_screen_keys lost;
+    struct log_screen_keys damaged;
+    struct log_screen_keys lost;    /* those of them that are not derived */
+    bool has_gaps_to_close;         /* the repair needs the gaps */
     struct log_screen_keys revoked; /* to be removed; an account only loses its password */
     struct buf to_archive;          /* see struct checker_options */
     struct buf to_trash;            /* channel ids, as a list (account.h) */
@@ -37,6 +39,9 @@ struct log_screen {
 void log_screen_finish(struct log_screen *screen);
 /* Takes the key of a damaged record that was not corrected. Errors: ERR_NOMEM. */
 int log_screen_note_loss(struct log_screen *screen, struct bytes key);
+/* Follows the last loss. The damage may be in the key, so another record between the same neighbors
+ * may be the lost one. Narrows the gaps to the types that such a key fits. Errors: ERR_NOMEM. */
+int log_screen_narrow_gaps(struct log_screen *screen);
 bool log_screen_is_needed(const struct log_screen *screen);
 
 /* These report each entry whose effect may differ from the original one. All earlier entries must

@@ -2,6 +2,7 @@
 #include "chat/records/screening.h"
 #include "base/array.h"
 #include "base/errors.h"
+#include "chat/files/file.h"
 #include "chat/records/record_queries.h"
 #include "chat/records/record_types.h"
 
@@ -29,6 +30,7 @@ bool screen_has_key(const struct log_screen_keys *keys, struct record_key key)
 
 void log_screen_finish(struct log_screen *screen)
 {
+    free(screen->damaged.items);
     free(screen->lost.items);
     free(screen->revoked.items);
     store_gaps_finish(&screen->gaps);
@@ -44,18 +46,57 @@ int log_screen_note_loss(struct log_screen *screen, struct bytes key)
     const struct record_type *type =
         record_key_copy(key, &copy) == 0 ? record_type_of(key, &parts) : NULL;
     screen->has_unnamed_losses |= type == NULL;
-    return type != NULL && type->derive == NULL ? add_key(&screen->lost, copy) : 0;
-}
-
-bool log_screen_is_needed(const struct log_screen *screen)
-{
-    return screen->lost.count > 0 || screen->has_unnamed_losses;
+    const int rc = add_key(&screen->damaged, copy);
+    return rc == 0 && type != NULL && type->derive == NULL ? add_key(&screen->lost, copy) : rc;
 }
 
 static bool is_in_gap(const struct log_screen *screen, struct record_key key, bool is_prefix)
 {
-    return screen->has_unnamed_losses &&
-           store_gaps_have_record(&screen->gaps, record_key_bytes(&key), is_prefix);
+    return store_gaps_have_record(&screen->gaps, record_key_bytes(&key), is_prefix);
+}
+
+/* True if a damaged key would be of the type with its tag, and shares a gap with that tag. */
+static bool fits_damaged_key(const struct log_screen *screen, const struct record_type *type,
+                             struct bytes tag)
+{
+    for (size_t i = 0; i < screen->gaps.count; i++) {
+        const struct store_gaps gap = {.items = &screen->gaps.items[i], .count = 1};
+        for (size_t k = 0; k < screen->damaged.count && store_gaps_have_record(&gap, tag, true);
+             k++) {
+            struct record_key key = screen->damaged.items[k];
+            struct key_parts parts;
+            const bool is_inside = store_gaps_have_record(&gap, record_key_bytes(&key), false);
+            memcpy(key.data, tag.data, tag.size);
+            if (is_inside && record_type_of(record_key_bytes(&key), &parts) == type) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+int log_screen_narrow_gaps(struct log_screen *screen)
+{
+    for (size_t i = 0; i < screen->damaged.count; i++) {
+        screen->has_unnamed_losses |= !is_in_gap(screen, screen->damaged.items[i], false);
+    }
+    screen->has_gaps_to_close = screen->has_unnamed_losses;
+    const struct record_type *type;
+    for (size_t i = 0; !screen->has_unnamed_losses && (type = record_type_at(i)) != NULL; i++) {
+        const struct record_key tag = record_key_make(type, NULL, 0);
+        /* A file in a gap would be rebuilt, though it may have been deleted. */
+        if (type != &file_record && fits_damaged_key(screen, type, record_key_bytes(&tag))) {
+            screen->has_gaps_to_close |= type->close_gap != NULL;
+        } else if (tag.size == STORE_DUMP_TAG_BYTES) {
+            buf_append(&screen->gaps.spared_tags, tag.data, tag.size);
+        }
+    }
+    return buf_failed(&screen->gaps.spared_tags) ? ERR_NOMEM : 0;
+}
+
+bool log_screen_is_needed(const struct log_screen *screen)
+{
+    return screen->lost.count > 0 || screen->has_gaps_to_close;
 }
 
 bool screen_may_be_lost(const struct log_screen *screen, struct record_key key)

@@ -199,7 +199,7 @@ test('a flipped bit in a row that others depend on loses nothing', async () => {
 });
 
 test('lost indexes and counts are derived again', async () => {
-  for (const [size, kind] of [[49, 'pu'], [35, 'pd'], [15, 'pe'], [3, 'pv'], [3, 'av'], [8, 'ar'], [36, 'fi'], [3, 'fq'], [11, 'hc'], [3, 'hn']]) {
+  for (const [size, kind] of [[49, 'pu'], [35, 'pd'], [3, 'pv'], [3, 'av'], [8, 'ar'], [36, 'fi'], [3, 'fq'], [11, 'hc'], [3, 'hn']]) {
     damage(bytesOf([size, 0], `\0${kind}`), { offset: 2 + size, width: 2, isWanted: isInLeaf });
   }
   await salvage();

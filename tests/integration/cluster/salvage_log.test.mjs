@@ -35,18 +35,19 @@ const hasSent = async (who, channelId) => (await call(who, 'ReadHistory', { chan
 // Records, by the size of their keys, their tag and their end.
 const account = (id) => ({ size: 3 + id.length, tag: 'au', end: id });
 const member = (id) => ({ size: 23, tag: 'pm', end: createHash('sha256').update(id).digest().subarray(0, 12) });
+const standing = (id) => ({ ...member(id), size: 15, tag: 'as' });
 const CONVERSATIONS = { size: 11, tag: 'pc' };
 const IDENTITIES = { size: 35, tag: 'ax' };
 const TOKENS = { size: 15, tag: 'ct' };
 const HASH_KEY = { size: 3, tag: 'ak' };
 
-function damage(bytes, { size, tag, end = '', isWholePage = false, isCutOff = false }) {
+function damage(bytes, { size, tag, end = '', isWholePage = false, isCutOff = false, offsets = [3, 4] }) {
   const start = Buffer.from(`${String.fromCharCode(size)}\0\0${tag}`);
   for (let at = bytes.indexOf(start); at >= 0; at = bytes.indexOf(start, at + 1)) {
     const [page, value] = [at & -PAGE_BYTES, at + 2 + size];
     const isInLeaf = bytes.readUInt16LE(page + 10) === 2;
     if (!isInLeaf || !bytes.subarray(value - end.length, value).equals(Buffer.from(end))) continue;
-    for (const i of [3, 4]) bytes[value + i] ^= 4;
+    for (const i of offsets) bytes[value + i] ^= 4;
     if (isWholePage) bytes.fill(0, page, page + PAGE_BYTES);
     if (isCutOff) bytes.writeUInt16LE(18, page + 12); // the page seems to have one row
   }
@@ -76,6 +77,8 @@ async function lose(...records) {
 async function addPeople() {
   people.boss = bearer(site.team.issuer.token('boss', ['boss']));
   for (const id of ['ann', 'bob', 'cyd', 'gus']) people[id] = await site.team.join(id, ['talker']);
+  for (const id of ['jay', 'out']) people[id] = bearer(site.team.issuer.token(id, ['talker']));
+  for (const [userId, isDisabled] of [['jay', true], ['jay', false], ['out', true]]) await call('boss', 'SetDisabled', { userId, isDisabled });
   people.adm = await site.team.join('adm', ['admin']);
   await call('boss', 'SetGuest', { userId: 'gus', isGuest: true });
   people.fay = await site.team.join('fay', ['talker']);
@@ -94,6 +97,7 @@ async function addChannels() {
     ids[name] = (await call('ann', 'CreatePrivateChannel', { name, memberIds: ['bob'] })).channel.channelId;
     await call('ann', 'SendMessage', { channelId: ids[name], payload: btoa('secret') });
   }
+  ids.ofJay = (await call('jay', 'CreatePrivateChannel', { memberIds: ['bob'] })).channel.channelId;
   await call('boss', 'AddChannelMembers', { channelId: ids.late, userIds: ['cyd'] });
   await call('ann', 'SetChannelOwner', { channelId: ids.passed, userId: 'bob' });
   for (const channelId of ['shared', 'closed']) await call('ann', 'CreateChannel', { channelId });
@@ -217,12 +221,18 @@ for (const [method, request] of [['SetDisabled', { isDisabled: true }], ['SetRol
   });
 }
 
-test('a member does not take the channel of a lost account', async () => {
-  const takeOver = () => outcome('bob', 'SetChannelOwner', { channelId: ids.pair, userId: 'bob' });
-  assert.match(await takeOver(), /^PERMISSION_DENIED/);
-  await lose(account('ann'));
-  await enable('ann');
-  assert.match(await takeOver(), /^PERMISSION_DENIED/);
+test('a member does not take the channel of an owner whom a loss has disabled', async () => {
+  const assertRefused = async () => {
+    for (const channelId of [ids.pair, ids.ofJay]) assert.match(await outcome('bob', 'SetChannelOwner', { channelId, userId: 'bob' }), /^PERMISSION_DENIED/);
+  };
+  await assertRefused();
+  await lose(account('ann'), standing('jay'));
+  await assertRefused();
+});
+
+test('a record is restricted though its damaged key names another', async () => {
+  await lose({ ...standing('out'), offsets: [-2, -1] }, { ...account('cyd'), offsets: [-1, 0] });
+  assert.deepEqual([await canRead('out', 'shared'), (await userOf('cyd'))?.isDisabled], [false, true]);
 });
 
 test('a lost member who was added twice does not get the earlier history', async () => {
