@@ -63,6 +63,7 @@ struct reading {
     uint64_t corrected_id_rows;
     struct store_gaps *gaps; /* may be NULL */
     bool has_holes;
+    bool is_out_of_order;
     struct row_key whole;                     /* of the last item */
     uint8_t corrected[ANY_BIT_ROW_BYTES_MAX]; /* key and value */
 };
@@ -142,16 +143,18 @@ static int track_gaps(struct reading *reading, const struct bytes *key)
     if (key == NULL) {
         return store_gaps_skip_chunk(reading->gaps);
     }
+    reading->is_out_of_order |= bytes_compare(*key, buf_bytes(&reading->gaps->last_key)) <= 0;
     struct store_dump_row row = {.kind = STORE_DUMP_RECORD, .key = *key};
     return store_gaps_take_row(reading->gaps, &row);
 }
 
-/* If no hole explains the missing records, they can have had any key. */
+/* If no hole explains the missing records, they can have had any key. So can those whose place
+ * a misplaced row has taken. */
 static int end_gaps(struct reading *reading, bool lacks_records)
 {
     int rc = 0;
-    *reading->rescue->options->lacks_records |= lacks_records;
-    if (lacks_records && !reading->has_holes) {
+    *reading->rescue->options->lacks_records |= lacks_records || reading->is_out_of_order;
+    if (reading->is_out_of_order || (lacks_records && !reading->has_holes)) {
         store_gaps_finish(reading->gaps);
         *reading->gaps = (struct store_gaps){0};
         rc = store_gaps_skip_chunk(reading->gaps);

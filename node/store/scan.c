@@ -47,6 +47,14 @@ static size_t count_nodes(struct bytes page)
     return lower > PAGE_HEADER_BYTES && lower <= page.size ? (lower - PAGE_HEADER_BYTES) / 2 : 0;
 }
 
+static uint64_t node_bytes(const uint8_t *header, bool is_leaf)
+{
+    const uint64_t value_bytes =
+        (load_u16(header + 4) & NODE_BIGDATA) != 0 ? sizeof(uint64_t) : load_u32(header);
+    const uint64_t size = NODE_HEADER_BYTES + load_u16(header + 6) + (is_leaf ? value_bytes : 0);
+    return size + size % 2;
+}
+
 static int visit_items(const struct descent *descent, struct bytes key, struct bytes page)
 {
     int rc = 0;
@@ -98,7 +106,7 @@ static int visit_page(const struct descent *descent, uint64_t number, unsigned d
         return visit_hole(descent);
     }
     if ((descent->seen[number / 8] & bit) != 0) {
-        return 0;
+        return visit_hole(descent);
     }
     descent->seen[number / 8] |= bit;
     struct bytes page = part_of(scan->file, number * scan->meta.page_size, scan->meta.page_size);
@@ -106,6 +114,8 @@ static int visit_page(const struct descent *descent, uint64_t number, unsigned d
         return visit_items(descent, *key_of_items, page);
     }
     int rc = count_nodes(page) == 0 ? visit_hole(descent) : 0;
+    /* Nodes fill a page from this offset to its end, unless its count has lost some. */
+    uint64_t end = load_u16((const uint8_t *)page.data + 14);
     for (size_t i = 0; rc == 0 && i < count_nodes(page); i++) {
         uint16_t offset = load_u16((const uint8_t *)page.data + PAGE_HEADER_BYTES + 2 * i);
         const struct bytes node = part_of(page, offset, UINT64_MAX);
@@ -113,11 +123,12 @@ static int visit_page(const struct descent *descent, uint64_t number, unsigned d
             rc = visit_hole(descent);
             continue;
         }
+        end += node_bytes(node.data, depth == 1);
         uint64_t child = load_u64(node.data) & ((UINT64_C(1) << 48) - 1);
         rc = depth > 1 ? visit_page(descent, child, depth - 1, key_of_items)
                        : visit_leaf_node(descent, node);
     }
-    return rc;
+    return rc == 0 && end < page.size ? visit_hole(descent) : rc;
 }
 
 static int visit_tree(struct descent descent, const struct file_tree *tree)

@@ -41,7 +41,7 @@ const IDENTITIES = { size: 35, tag: 'ax' };
 const TOKENS = { size: 15, tag: 'ct' };
 const HASH_KEY = { size: 3, tag: 'ak' };
 
-function damage(bytes, { size, tag, end = '', isWholePage = false, isCutOff = false, offsets = [3, 4] }) {
+function damage(bytes, { size, tag, end = '', isWholePage = false, isCutOff = false, isTraceless = false, offsets = [3, 4] }) {
   const start = Buffer.from(`${String.fromCharCode(size)}\0\0${tag}`);
   for (let at = bytes.indexOf(start); at >= 0; at = bytes.indexOf(start, at + 1)) {
     const [page, value] = [at & -PAGE_BYTES, at + 2 + size];
@@ -50,6 +50,7 @@ function damage(bytes, { size, tag, end = '', isWholePage = false, isCutOff = fa
     for (const i of offsets) bytes[value + i] ^= 4;
     if (isWholePage) bytes.fill(0, page, page + PAGE_BYTES);
     if (isCutOff) bytes.writeUInt16LE(18, page + 12); // the page seems to have one row
+    if (isTraceless) bytes.writeUInt16LE(PAGE_BYTES, page + 14); // and no space that others have used
   }
   return bytes;
 }
@@ -78,6 +79,10 @@ async function addPeople() {
   people.boss = bearer(site.team.issuer.token('boss', ['boss']));
   for (const id of ['ann', 'bob', 'cyd', 'gus']) people[id] = await site.team.join(id, ['talker']);
   for (const id of ['jay', 'out']) people[id] = bearer(site.team.issuer.token(id, ['talker']));
+  await call('out', 'CreateChannel', { channelId: 'named' });
+  await send('out', 'named');
+  // These put whole pages between the accounts and the members.
+  await Promise.all(Array.from({ length: 60 }, () => call('boss', 'CreateInvite')));
   for (const [userId, isDisabled] of [['jay', true], ['jay', false], ['out', true]]) await call('boss', 'SetDisabled', { userId, isDisabled });
   people.adm = await site.team.join('adm', ['admin']);
   await call('boss', 'SetGuest', { userId: 'gus', isGuest: true });
@@ -132,7 +137,7 @@ after(() => site.destroy());
 
 for (const [what, records, sub] of [
   ['an account with two identities', account('dis'), 'second'], ['an identity', IDENTITIES, 'second'], ['the key of erased identities', HASH_KEY, 'eve'],
-  ['a page of identities', { ...IDENTITIES, isWholePage: true }, 'second'], ['rows that leave no trace', { size: 35, tag: 'az', isCutOff: true }, 'eve'],
+  ['a page of identities', { ...IDENTITIES, isWholePage: true }, 'second'], ['rows that leave no trace', { size: 35, tag: 'az', isCutOff: true, isTraceless: true }, 'eve'],
 ]) {
   test(`a refused login creates no account after the loss of ${what}`, async () => {
     await enable('sso:newcomers');
@@ -233,6 +238,11 @@ test('a member does not take the channel of an owner whom a loss has disabled', 
 test('a record is restricted though its damaged key names another', async () => {
   await lose({ ...standing('out'), offsets: [-2, -1] }, { ...account('cyd'), offsets: [-1, 0] });
   assert.deepEqual([await canRead('out', 'shared'), (await userOf('cyd'))?.isDisabled], [false, true]);
+});
+
+test('an unreadable page does not hide the loss of rows elsewhere', async () => {
+  await lose({ ...standing('out'), isCutOff: true }, { ...member('cyd'), isWholePage: true });
+  assert.equal(await canRead('out', 'shared'), false);
 });
 
 test('a lost member who was added twice does not get the earlier history', async () => {
