@@ -4,6 +4,7 @@
 #include "chat/channels/conversation_queries.h"
 #include "chat/channels/managers.h"
 #include "chat/guests/guest.h"
+#include "chat/hooks/hook.h"
 #include "chat/make_private/move.h"
 #include "chat/messages/records.h"
 #include "chat/policy/policy.h"
@@ -124,7 +125,25 @@ bool screen_may_have_owned(struct log_screen *screen, const struct command *comm
                : screen_may_be_lost(screen, sender);
 }
 
-/* Finds the channel that a refused command would have hidden, if its sender may have owned it. */
+static bool is_deletion(const struct command *command)
+{
+    struct hook_change hook;
+    switch (command->kind) {
+    case COMMAND_DELETE_CHANNEL:
+        return !command->is_from_trash;
+    case COMMAND_PURGE_CHANNEL:
+        return true;
+    case COMMAND_UPDATE_CHANNEL:
+        return command->has_retention;
+    case COMMAND_HOOK:
+        return hook_change_decode(command->value, &hook) == 0 && hook.operation == HOOK_DELETE;
+    default:
+        return false;
+    }
+}
+
+/* Finds the channel that a refused command would have hidden, in whole or in part, if its sender
+ * may have owned it. */
 static bool find_hidden(struct log_screen *screen, const struct command *command, struct bytes *id)
 {
     struct move_change move;
@@ -137,7 +156,7 @@ static bool find_hidden(struct log_screen *screen, const struct command *command
                trash.operation == TRASH_PUT) {
         claims = trash.claims;
         *id = trash.channel_id;
-    } else if (command->kind == COMMAND_DELETE_CHANNEL && !command->is_from_trash) {
+    } else if (is_deletion(command)) {
         *id = command->channel_id;
     } else {
         return false;
@@ -212,6 +231,18 @@ static bool find_revoked(struct log_screen *screen, const struct command *comman
     return screen_may_have_owned(screen, command, life) && screen_has_record(screen, *out);
 }
 
+/* A lost member's messages are admitted only until then. */
+static void note_lost_leaver(struct log_screen *screen, const struct command *command)
+{
+    uint8_t subject[ACCOUNT_KEY_BYTES];
+    account_subject_key(command->payload, subject);
+    const struct record_key key =
+        RECORD_KEY(member_record, screen_find_private(screen, command->channel_id), subject);
+    if (screen_has_key(&screen->lost, key) && !screen_has_record(screen, key)) {
+        screen_revoke_later(screen, key);
+    }
+}
+
 void screen_channel_entry(struct log_screen *screen, const struct command *command,
                           struct bytes *data)
 {
@@ -223,6 +254,8 @@ void screen_channel_entry(struct log_screen *screen, const struct command *comma
                       "removes its member but keeps the channel, which may have had others");
         screen_revoke_later(screen, key);
         *data = (struct bytes){0};
+    } else if (command->kind == COMMAND_REMOVE_MEMBER) {
+        note_lost_leaver(screen, command);
     }
 }
 
@@ -238,11 +271,7 @@ bool screen_channel_refusal(struct log_screen *screen, const struct command *com
                       "removes its member, because its sender may have owned the channel");
         screen_revoke_later(screen, key);
     } else if (is_denied && find_hidden(screen, command, &id)) {
-        screen_report(
-            screen, data,
-            "puts its channel into the trash, because its sender may have owned it; restore or "
-            "delete the channel");
-        account_list_add(&screen->to_trash, id);
+        screen_trash_later(screen, data, id);
     } else if (is_denied && find_restricted(screen, command, &life)) {
         screen_report(screen, data, "archives its channel, because its sender may have owned it");
         buf_append_u64(&screen->to_archive, life);

@@ -12,6 +12,7 @@ int log_screen_entry(struct log_screen *screen, struct chat *chat, struct bytes 
     }
     screen_account_entry(screen, &command, data);
     screen_channel_entry(screen, &command, data);
+    screen_message_entry(screen, &command, data);
     return screen->rc;
 }
 
@@ -34,6 +35,7 @@ int log_screen_take_result(struct log_screen *screen, struct bytes data,
         return 0;
     }
     if (!screen_channel_refusal(screen, &command, data, outcome) &&
+        !screen_message_refusal(screen, &command, data, outcome) &&
         !screen_account_refusal(screen, &command, data, outcome)) {
         screen_report(screen, data, "is refused; repeat it if it had succeeded");
     }

@@ -152,6 +152,16 @@ void screen_report(struct log_screen *screen, struct bytes data, const char *eff
     buf_finish(&line);
 }
 
+void screen_trash_later(struct log_screen *screen, struct bytes data, struct bytes channel_id)
+{
+    screen_report(screen, data,
+                  "puts its channel into the trash, because its sender may have owned it; "
+                  "restore the channel, and repeat the command if it had succeeded");
+    if (!account_list_has(buf_bytes(&screen->to_trash), channel_id)) {
+        account_list_add(&screen->to_trash, channel_id);
+    }
+}
+
 void screen_leave_out_grant(struct log_screen *screen, struct bytes *data)
 {
     screen_report(

@@ -15,6 +15,8 @@ bool screen_is_found(struct log_screen *screen, int rc);
 bool screen_has_record(struct log_screen *screen, struct record_key key);
 void screen_revoke_later(struct log_screen *screen, struct record_key key);
 void screen_report(struct log_screen *screen, struct bytes data, const char *effect);
+/* These two also report the entry. The trash hides a channel without destroying anything. */
+void screen_trash_later(struct log_screen *screen, struct bytes data, struct bytes channel_id);
 void screen_leave_out_grant(struct log_screen *screen, struct bytes *data);
 
 /* ---- FEATURE/screen_FEATURE.c. A rule for an entry may replace its data. One for a refusal
@@ -27,6 +29,10 @@ bool screen_account_refusal(struct log_screen *screen, const struct command *com
 void screen_channel_entry(struct log_screen *screen, const struct command *command,
                           struct bytes *data);
 bool screen_channel_refusal(struct log_screen *screen, const struct command *command,
+                            struct bytes data, enum command_outcome outcome);
+void screen_message_entry(struct log_screen *screen, const struct command *command,
+                          struct bytes *data);
+bool screen_message_refusal(struct log_screen *screen, const struct command *command,
                             struct bytes data, enum command_outcome outcome);
 
 /* These return the life of a channel, or 0. */

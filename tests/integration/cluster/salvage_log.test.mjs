@@ -294,6 +294,29 @@ test('what a lost owner has deleted or archived stays closed', async () => {
   assert.deepEqual([await canRead('bob', ids.pair), /ARCHIVED/.test(await send('bob', ids.late))], [false, true]);
 });
 
+for (const [what, record] of [['membership', member('ann')], ['conversation', CONVERSATIONS]]) {
+  test(`what an owner has deleted or purged is hidden, but not destroyed, without the ${what}`, async () => {
+    const { sequence } = await call('bob', 'SendMessage', { channelId: ids.pair, payload: btoa('in the log') });
+    await call('ann', 'SendMessages', { messages: [{ channelId: ids.pair, kind: 'DELETE', targetSequence: sequence }] });
+    await call('ann', 'PurgeChannel', { channelId: ids.late, upToSequence: '1' });
+    await lose(record);
+    assert.deepEqual([await canRead('bob', ids.pair), await canRead('bob', ids.late)], [false, false]);
+    await call('boss', 'RestoreChannel', { channelId: ids.pair });
+    assert.ok(await hasSent('bob', ids.pair));
+  });
+}
+
+test('the messages and deletions of a lost member count until the removal', async () => {
+  const channelId = ids.pair;
+  const { sequence } = await call('bob', 'SendMessage', { channelId, payload: btoa('regret') });
+  await call('bob', 'SendMessages', { messages: [{ channelId, payload: btoa('kept') }, { channelId, kind: 'DELETE', targetSequence: sequence }] });
+  await call('ann', 'RemoveChannelMember', { channelId, userId: 'bob' });
+  assert.notEqual(await send('bob', channelId), 'OK');
+  await lose(member('bob'));
+  const { messages } = await call('ann', 'ReadHistory', { channelId });
+  assert.deepEqual(messages.filter(({ authorId, payload }) => authorId === 'bob' && payload).map(({ payload }) => atob(payload)), ['kept']);
+});
+
 test('a channel outlasts the departure of the only member who is not lost', async () => {
   await call('bob', 'RemoveChannelMember', { channelId: ids.pair, userId: 'bob' });
   await lose(member('ann'));
