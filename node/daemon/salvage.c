@@ -319,7 +319,10 @@ static int open_checked(struct store_kind *kind, const struct store_place *place
         rc = salvage->plain.open(kind, &checked, out, error, error_size);
     }
     if (rc == 0 && salvage->is_store_rescued) {
-        rc = checker_repair(*out, buf_bytes(&salvage->damaged_records), &salvage->repair);
+        rc = log_screen_read_links(&salvage->screen, *out);
+        if (rc == 0) {
+            rc = checker_repair(*out, buf_bytes(&salvage->damaged_records), &salvage->repair);
+        }
         if (rc != 0) {
             snprintf(error, error_size, "%s: the records cannot be repaired: %s", place->dir,
                      error_text(rc));

@@ -4,6 +4,7 @@
 #include "chat/accounts/account_queries.h"
 #include "chat/accounts/newcomers.h"
 #include "chat/people/erasure.h"
+#include "chat/records/record_queries.h"
 #include "chat/records/screening.h"
 #include "chat/second_factor/second_factor.h"
 
@@ -97,8 +98,58 @@ static bool read_account_change(const struct command *command, struct account_ch
            command_read_account(command, out) == 0;
 }
 
+/* Up to release 0.2.0, a reset need not name its account. Only the link does. */
+struct reset_link {
+    uint8_t id[ACCOUNT_KEY_BYTES];
+    char user_id[ACCOUNT_ID_BYTES_MAX + 1];
+};
+
+static void note_link(struct log_screen *screen, struct bytes hash, struct bytes user_id)
+{
+    struct reset_link link = {0};
+    if (account_is_id(user_id)) {
+        memcpy(link.id, hash.data, sizeof(link.id));
+        memcpy(link.user_id, user_id.data, user_id.size);
+        buf_append(&screen->reset_links, &link, sizeof(link));
+        screen->rc = buf_failed(&screen->reset_links) ? ERR_NOMEM : screen->rc;
+    }
+}
+
+int log_screen_read_links(struct log_screen *screen, struct store *store)
+{
+    struct store_read *read;
+    const int rc = store->ops->read_begin(store, &read);
+    if (rc != 0) {
+        return rc;
+    }
+    const struct record_key prefix = RECORD_PREFIX(token_record);
+    struct record_key after = prefix;
+    for (struct bytes key, value;
+         screen_is_found(
+             screen, store->ops->seek_value(read, record_key_bytes(&after), true, &key, &value)) &&
+         bytes_has_prefix(key, record_key_bytes(&prefix)) && record_key_copy(key, &after) == 0;) {
+        struct account_token token;
+        if (RECORD_DECODE(token_record, value, &token) == 0) {
+            note_link(screen, token.hash, token.user_id);
+        }
+    }
+    store->ops->read_end(read);
+    return screen->rc;
+}
+
+static struct bytes user_of_link(const struct log_screen *screen, struct bytes hash)
+{
+    const struct reset_link *links = buf_bytes(&screen->reset_links).data;
+    for (size_t i = 0; i < screen->reset_links.size / sizeof(*links); i++) {
+        if (bytes_has_prefix(hash, (struct bytes){links[i].id, ACCOUNT_KEY_BYTES})) {
+            return bytes_of_text(links[i].user_id);
+        }
+    }
+    return (struct bytes){0};
+}
+
 /* Finds the account whose new password or second factor was refused for want of a record. A link
- * also ends with the account or the token list of its creator. */
+ * also ends with the account or the token list of its creator. An empty id: it can be any. */
 static bool find_stale_password(struct log_screen *screen, const struct command *command,
                                 enum command_outcome outcome, struct bytes *id)
 {
@@ -112,12 +163,18 @@ static bool find_stale_password(struct log_screen *screen, const struct command 
     }
     const bool has_code = is_of_factor && proof.operation == SECOND_FACTOR_PROVE;
     if (!read_account_change(has_code ? &inner : command, &change) ||
-        (change.operation != ACCOUNT_REGISTER && change.operation != ACCOUNT_SET_PASSWORD) ||
-        !account_is_id(change.user_id) ||
-        !screen_has_record(screen, RECORD_KEY(account_record, change.user_id))) {
+        (change.operation != ACCOUNT_REGISTER && change.operation != ACCOUNT_SET_PASSWORD)) {
         return false;
     }
-    *id = change.user_id;
+    *id = has_code ? proof.user_id : change.user_id;
+    *id = id->size > 0 ? *id : user_of_link(screen, change.proof);
+    if (id->size == 0) {
+        return outcome == COMMAND_INVITE_INVALID &&
+               screen_may_be_lost(screen, RECORD_KEY(token_record, change.proof.data));
+    }
+    if (!account_is_id(*id) || !screen_has_record(screen, RECORD_KEY(account_record, *id))) {
+        return false;
+    }
     if (outcome == COMMAND_INVITE_INVALID) {
         return screen_may_be_lost(screen, RECORD_KEY(token_record, change.proof.data)) ||
                screen_may_lack_any(screen, &token_list_record) ||
@@ -132,6 +189,9 @@ void screen_account_entry(struct log_screen *screen, const struct command *comma
 {
     struct account_change change = {0};
     const bool is_of_account = read_account_change(command, &change);
+    if (is_of_account && change.operation == ACCOUNT_CREATE_INVITE) {
+        note_link(screen, change.token, change.user_id);
+    }
     if (is_of_account && is_doubtful_account_grant(screen, &change)) {
         screen_leave_out_grant(screen, data);
     } else if (is_of_account && demotes_admin(screen, &change) &&
@@ -150,6 +210,29 @@ void screen_account_entry(struct log_screen *screen, const struct command *comma
     }
 }
 
+static void end_password(struct log_screen *screen, struct bytes id)
+{
+    uint8_t owner[ACCOUNT_KEY_BYTES];
+    account_subject_key(id, owner);
+    screen_revoke_later(screen, RECORD_KEY(account_record, id));
+    screen_revoke_later(screen, RECORD_KEY(token_list_record, owner));
+}
+
+static void end_all_passwords(struct log_screen *screen)
+{
+    const struct record_key prefix = RECORD_PREFIX(account_record);
+    struct record_key key = {0};
+    struct buf value = {0};
+    while (screen_is_found(screen, chat_next_record(screen->chat, &prefix, &key, &value))) {
+        struct account account;
+        if (RECORD_DECODE(account_record, buf_bytes(&value), &account) == 0 &&
+            account.password.size > 0) {
+            end_password(screen, account.id);
+        }
+    }
+    buf_finish(&value);
+}
+
 bool screen_account_refusal(struct log_screen *screen, const struct command *command,
                             struct bytes data, enum command_outcome outcome)
 {
@@ -157,12 +240,16 @@ bool screen_account_refusal(struct log_screen *screen, const struct command *com
     if (!find_stale_password(screen, command, outcome, &id)) {
         return false;
     }
-    uint8_t owner[ACCOUNT_KEY_BYTES];
-    account_subject_key(id, owner);
-    screen_report(screen, data,
-                  "ends the password and the tokens of its account, because it may have replaced "
-                  "them; send a reset invite");
-    screen_revoke_later(screen, RECORD_KEY(account_record, id));
-    screen_revoke_later(screen, RECORD_KEY(token_list_record, owner));
+    if (id.size > 0) {
+        screen_report(screen, data,
+                      "ends the password and the tokens of its account, because it may have "
+                      "replaced them; send a reset invite");
+        end_password(screen, id);
+    } else {
+        screen_report(screen, data,
+                      "ends ALL passwords and their accounts' tokens, because only its lost link "
+                      "said whose it replaced; use a new setup code, and send reset invites");
+        end_all_passwords(screen);
+    }
     return true;
 }

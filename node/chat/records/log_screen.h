@@ -30,6 +30,7 @@ struct log_screen {
     struct log_screen_keys revoked; /* to be removed; an account only loses its password */
     struct buf to_archive;          /* see struct checker_options */
     struct buf to_trash;            /* channel ids, as a list (account.h) */
+    struct buf reset_links;         /* see screen_accounts.c */
     struct chat *chat;
     uint64_t index; /* these two: of the current entry */
     struct buf replacement;
@@ -42,6 +43,8 @@ int log_screen_note_loss(struct log_screen *screen, struct bytes key);
 /* Follows the last loss. The damage may be in the key, so another record between the same neighbors
  * may be the lost one. Narrows the gaps to the types that such a key fits. Errors: ERR_NOMEM. */
 int log_screen_narrow_gaps(struct log_screen *screen);
+/* Notes whose the reset links are, before the repair removes some. Errors: those of the store. */
+int log_screen_read_links(struct log_screen *screen, struct store *store);
 bool log_screen_is_needed(const struct log_screen *screen);
 
 /* These report each entry whose effect may differ from the original one. All earlier entries must
