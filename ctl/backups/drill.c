@@ -159,7 +159,11 @@ static void print_text(const struct drill *drill, int64_t age_s, bool is_whole)
     output_format_time((uint64_t)drill->info.taken_ms, time, sizeof(time));
     output_format_seconds((uint64_t)llabs(age_s), age, sizeof(age));
     printf("backup    %s\n", drill->id);
-    printf("age       %s%s (taken %s)\n", age, age_s < 0 ? " in the future" : "", time);
+    if (drill->info.taken_ms == 0) {
+        puts("age       unknown");
+    } else {
+        printf("age       %s%s (taken %s)\n", age, age_s < 0 ? " in the future" : "", time);
+    }
     printf("accounts  %" PRIu64 "\n", contents->account_count);
     printf("channels  %" PRIu64 "\n", drill->info.channel_count);
     printf("messages  %" PRIu64 "\n", drill->info.message_count);

@@ -134,14 +134,15 @@ static bool report_earlier_backups(const struct pruning *pruning)
             continue;
         }
         const bool is_future = entry->unix_ms >= pruning->keep.before_ms;
-        if (is_future && i > 0 && entry[-1].history == entry->history) {
+        if ((is_future || entry->unix_ms == 0) && i > 0 && entry[-1].history == entry->history) {
             continue; /* it is no earlier than that one */
         }
         const bool is_newest = i + 1 == session->count;
         is_left |= is_future || !is_newest;
         complain("%s %s, but stays until %s", entry->id,
                  is_future ? "has a date in the future, and so may be older than -before"
-                           : "is older than -before",
+                 : entry->unix_ms == 0 ? "has lost its date, and so may be older than -before"
+                                       : "is older than -before",
                  entry->is_head && !is_newest ? "raftogramctl backup own ends its history"
                                               : "there is a later intact backup in this series");
     }
@@ -244,6 +245,9 @@ static int prune(struct series_session *session)
         find_relations(&pruning);
         progress_end(&session->progress);
         code = decide_end(&pruning, &ends);
+    }
+    if (code == 0 && has_time && session->count > 1 && session->entries[0].unix_ms == 0) {
+        complain("the oldest backups have lost their dates, and count as older than -before");
     }
     if (code == 0) {
         code = series_prepare_writing(session);

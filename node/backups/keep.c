@@ -81,8 +81,8 @@ static void apply_rules(const struct view *view, const struct backups_keep *keep
         bool is_wanted = is_newest || later_count < keep->last;
         is_wanted |= rule_keeps(&daily, view, i);
         is_wanted |= rule_keeps(&weekly, view, i);
-        const bool is_allowed =
-            i >= first_allowed && (int64_t)view->catalog->runs[i].unix_ms >= keep->before_ms;
+        const int64_t unix_ms = (int64_t)view->catalog->runs[i].unix_ms;
+        const bool is_allowed = i >= first_allowed && (unix_ms == 0 || unix_ms >= keep->before_ms);
         is_kept[i] |= (is_newest && !view->only_own) || (is_wanted && is_allowed);
         later_count++;
     }

@@ -157,6 +157,18 @@ static int check_pruned(struct verify *verify, const struct run *run)
                                                         : 0;
 }
 
+static void report_vanished(struct verify *verify, uint64_t run_id)
+{
+    char id[BACKUPS_ID_BYTES], finding[192];
+    run_write_id(run_id, id);
+    (void)snprintf(finding, sizeof(finding),
+                   "backup %s has left the catalog without being pruned; let nothing else "
+                   "delete there, such as a lifecycle rule",
+                   id);
+    report(verify, verify->backups->cluster, finding);
+    verify->result.vanished_count++;
+}
+
 static int relist_vanished(struct verify *verify)
 {
     struct backups *backups = verify->backups;
@@ -167,14 +179,15 @@ static int relist_vanished(struct verify *verify)
     }
     for (size_t i = 0; i < manifest.count; i++) {
         if (manifest_has_vanished(&manifest, &verify->catalog, &manifest.entries[i])) {
-            char id[BACKUPS_ID_BYTES], finding[192];
-            run_write_id(manifest.entries[i].id, id);
-            (void)snprintf(finding, sizeof(finding),
-                           "backup %s has left the catalog without being pruned; let nothing else "
-                           "delete there, such as a lifecycle rule",
-                           id);
-            report(verify, backups->cluster, finding);
-            verify->result.vanished_count++;
+            report_vanished(verify, manifest.entries[i].id);
+        }
+    }
+    const struct run *newest = catalog_newest(&verify->catalog);
+    for (size_t i = 0; i < verify->catalog.count; i++) {
+        const struct run *run = &verify->catalog.runs[i];
+        if ((newest == NULL || run > newest) && run_has_lost_claim(run) &&
+            manifest_find(&manifest, run->id) == NULL) {
+            report_vanished(verify, run->id);
         }
     }
     rc = manifest_relist(backups, &manifest, &verify->catalog);

@@ -237,7 +237,6 @@ static bool is_mounted(struct keeper *keeper)
                                                data_dir, error, sizeof(error))) {
         return true;
     }
-    keeper->may_have_new_disk = true;
     keeper_fail(keeper, keeper->poll_error, error);
     return false;
 }
@@ -348,7 +347,6 @@ bool keeper_poll(struct keeper *keeper, bool takes_ownership)
         return false;
     }
     int rc = poll_ownership(keeper, takes_ownership);
-    keeper->may_have_new_disk |= !board->is_shared && (takes_ownership || rc == ERR_NOT_FOUND);
     /* A mount point without its disk says nothing of where the backups are. */
     atomic_store(&board->is_on_data_disk, rc != ERR_NOT_FOUND && is_on_data_disk(board));
     if (rc == 0 && board->is_shared) {
@@ -357,10 +355,23 @@ bool keeper_poll(struct keeper *keeper, bool takes_ownership)
     return conclude(keeper, rc);
 }
 
+void keeper_note_last(struct keeper *keeper)
+{
+    if (!keeper->board->is_shared) {
+        keeper_set_waiting(keeper, true);
+        /* A disk that refuses this fails the next backup, which reports why. */
+        (void)notes_write_last(keeper->notes, keeper->ownership.node, &keeper->memory.own);
+        keeper_set_waiting(keeper, false);
+    }
+}
+
 static void report_last_gone(struct keeper *keeper)
 {
     const char *id = keeper->inventory.lost_id;
-    if (keeper->may_have_new_disk) {
+    struct backup_success last;
+    if (!keeper->board->is_shared &&
+        (notes_read_last(keeper->notes, keeper->ownership.node, &last) != 0 ||
+         strcmp(last.id, id) != 0)) {
         log_warn("backups", "the disk lacks the last backup, as if it had been changed",
                  LOG_STR("event", "backup_disk_changed"), LOG_STR("id", id));
         return;
@@ -387,11 +398,10 @@ void keeper_list(struct keeper *keeper, bool is_urgent)
     /* A catalog that cannot be read fails the next backup, which reports why. */
     (void)inventory_read(inventory, keeper->notes, keeper->memory.success.id,
                          keeper->ownership.state == OWNERSHIP_DENIED);
-    keeper_set_waiting(keeper, false);
     if (!was_gone && inventory->is_gone && inventory->lost_id[0] != '\0') {
         report_last_gone(keeper);
     }
-    keeper->may_have_new_disk = false;
+    keeper_set_waiting(keeper, false);
     if (history_count < 2 && inventory->summary.history_count >= 2) {
         log_warn("backups",
                  "this cluster and a copy of it have both written backups: see raftogramctl status",

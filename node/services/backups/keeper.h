@@ -21,7 +21,6 @@ struct keeper {
     struct polls polls;
     unsigned overtaken_count; /* runs in a row that have met another process, or seemed to */
     bool is_short_of_space;   /* keeper_reserve() has refused */
-    bool may_have_new_disk;   /* since the last inventory */
     /* Empty if all is well. A good poll clears the first, any node's backup the second, and any
      * node's verification the third. */
     char poll_error[BACKUPS_PROBLEM_BYTES];
@@ -46,6 +45,8 @@ bool keeper_is_poll_due(const struct keeper *keeper);
 bool keeper_is_watched(const struct keeper *keeper);
 /* After a good poll: updates the inventory, at once or if it is time for that. */
 void keeper_list(struct keeper *keeper, bool is_urgent);
+/* After a success: lets keeper_list() tell its loss from a change of the disk. */
+void keeper_note_last(struct keeper *keeper);
 /* True if the last success is lost, or other backups may be repairable. */
 bool keeper_needs_repair(const struct keeper *keeper);
 /* These three do nothing for a folder. False: another node has the lease, or `poll_error` is set.

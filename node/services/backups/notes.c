@@ -142,10 +142,10 @@ struct note_name {
     char text[32];
 };
 
-static struct note_name owner_name(uint64_t node)
+static struct note_name name_of(const char *kind, uint64_t node)
 {
     struct note_name name;
-    (void)snprintf(name.text, sizeof(name.text), "node-%016" PRIx64, node);
+    (void)snprintf(name.text, sizeof(name.text), "%s-%016" PRIx64, kind, node);
     return name;
 }
 
@@ -158,7 +158,7 @@ int notes_read_owner(struct backups *notes, uint64_t node, struct owner_note *ou
 {
     uint8_t data[OWNER_BYTES];
     const uint8_t *at = data;
-    const int rc = read_note(notes, owner_name(node).text, data, OWNER_BYTES, sizeof(data));
+    const int rc = read_note(notes, name_of("node", node).text, data, OWNER_BYTES, sizeof(data));
     out->token = take(&at);
     out->parent = take(&at);
     out->path = take(&at);
@@ -175,7 +175,22 @@ int notes_write_owner(struct backups *notes, uint64_t node, const struct owner_n
     at = put(at, note->path);
     at = put(at, note->address);
     (void)put(at, note->poll_ms);
-    return write_note(notes, owner_name(node).text, (struct bytes){data, sizeof(data)});
+    return write_note(notes, name_of("node", node).text, (struct bytes){data, sizeof(data)});
+}
+
+int notes_read_last(struct backups *notes, uint64_t node, struct backup_success *out)
+{
+    uint8_t data[SUCCESS_BYTES];
+    const int rc = read_note(notes, name_of("last", node).text, data, sizeof(data), sizeof(data));
+    take_success(data, out);
+    return rc;
+}
+
+int notes_write_last(struct backups *notes, uint64_t node, const struct backup_success *last)
+{
+    uint8_t data[SUCCESS_BYTES];
+    put_success(data, last);
+    return write_note(notes, name_of("last", node).text, (struct bytes){data, sizeof(data)});
 }
 
 int notes_read_schedule(struct backups *notes, bool is_unowned, struct schedule_note *out)

@@ -47,6 +47,9 @@ struct schedule_note {
  * destination's. */
 int notes_read_owner(struct backups *notes, uint64_t node, struct owner_note *out);
 int notes_write_owner(struct backups *notes, uint64_t node, const struct owner_note *note);
+/* In a folder: the node's last backup on this very disk. */
+int notes_read_last(struct backups *notes, uint64_t node, struct backup_success *out);
+int notes_write_last(struct backups *notes, uint64_t node, const struct backup_success *last);
 /* Nodes that do not own the series have their own note, and so never delay the owner's backups. */
 int notes_read_schedule(struct backups *notes, bool is_unowned, struct schedule_note *out);
 int notes_write_schedule(struct backups *notes, bool is_unowned, const struct schedule_note *note);

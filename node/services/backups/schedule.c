@@ -243,6 +243,7 @@ static enum run_result store_backup(struct keeper *keeper, enum run_cause cause,
         memory->own = success;
         memory->tag = 0;
         keeper->run_error[0] = '\0';
+        keeper_note_last(keeper);
         repair(keeper);
     } else if (result == RUN_FAILED) {
         keeper_keep_error(keeper);

@@ -116,6 +116,14 @@ test('an emptied folder counts as an unmounted disk, until that is back or backu
   assert.deepEqual([error, await listed(node)], ['', [lastBackupId]]);
   assert.equal(await metric(node, 'raftogram_backup_vanished_total'), 0);
   assert.equal((await node.process.event('backup_disk_changed')).id, ids[1]);
+
+  for (let i = 0; i < 5; i += 1) await change(cluster, node); // so that the first disk has only earlier ids
+  await cluster.kill(0);
+  rmSync(node.backups, { recursive: true });
+  renameSync(disk, node.backups);
+  await start(cluster);
+  await node.process.event('backup_disk_changed');
+  assert.equal(await metric(node, 'raftogram_backup_vanished_total'), 0);
 });
 
 test('a folder in the data_dir works, unless the node empties it', async (t) => {

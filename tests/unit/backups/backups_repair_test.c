@@ -179,6 +179,7 @@ static void test_an_earlier_manifest_lists_the_backups_if_the_latest_is_lost_too
     (void)take(bench.other, node);
     assert_int_equal(restore_all(), 4);
     assert_int_equal(count_damaged(bench.other), 0);
+    assert_int_equal(count_kept((struct backups_keep){.last = 4, .before_ms = 1}), 4);
 }
 
 static void test_a_series_without_empty_files_and_origins_outlives_the_next_backup(void **state)
