@@ -144,6 +144,7 @@ int chat_apply(struct chat *chat, uint64_t index, uint64_t term, struct bytes da
     if (rc == 0) {
         if (command_format(data) > working->command_format) {
             working->command_format = command_format(data);
+            atomic_store(&chat->command_format, working->command_format);
         }
         command_result_encode(&result, hashed);
         record_entry(chat, index, term, data.size, hashed);

@@ -14,7 +14,6 @@
 #include "chat/meter.h"
 #include "chat/overlay.h"
 #include "chat/pages.h"
-#include "chat/policy/policy_hints.h"
 #include "chat/record_index.h"
 
 #include <pthread.h>
@@ -123,7 +122,7 @@ struct chat {
     struct known_ids known_ids; /* filled under flush_lock */
 
     struct account_changes account_changes;
-    struct policy_hints policy_hints;
+    atomic_uint command_format; /* the newest that was applied */
     atomic_bool has_conversations;
     atomic_bool has_migrated_joins; /* the readers' cache of struct adoption */
     atomic_bool has_seen_follow;    /* since the start */

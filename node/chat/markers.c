@@ -50,6 +50,7 @@ int markers_read(struct store *store, struct store_read *read, const struct stor
     if (rc == 0) {
         rc = read_marker(store, read, RECORD_KEY(hook_counts_record), &out->has_hooks);
     }
+    out->command_format = meta->command_format;
     out->has_threads =
         rc == 0 && meta->command_format < COMMAND_UPKEEP_FORMAT && may_have_threads(store, read);
     return rc;
@@ -60,6 +61,7 @@ void markers_take(struct chat *chat, uint64_t index, const struct markers *marke
     account_changes_reset(&chat->account_changes, index, markers->has_accounts);
     atomic_store(&chat->removal_index, index);
     atomic_store(&chat->erasure_index, index);
+    atomic_store(&chat->command_format, markers->command_format);
     atomic_store(&chat->has_conversations, markers->has_conversations);
     atomic_store(&chat->has_files, markers->has_files);
     atomic_store(&chat->has_hooks, markers->has_hooks);

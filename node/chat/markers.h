@@ -8,6 +8,7 @@ struct chat;
 
 /* Which of the newer commands a store has seen. */
 struct markers {
+    uint32_t command_format;
     bool has_accounts;
     bool has_conversations;
     bool has_files;

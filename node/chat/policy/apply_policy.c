@@ -4,7 +4,6 @@
 #include "chat/admin_events/admin_event.h"
 #include "chat/attention/apply_shared.h"
 #include "chat/channels/apply_managers.h"
-#include "chat/policy/policy_hints.h"
 
 static enum command_outcome check_change(struct record_access *records,
                                          const struct managed *managed,
@@ -33,9 +32,6 @@ static void store(struct record_access *records, const struct command *command,
     }
     joins_put_conversation(&at, &conversation);
     at.channel->is_archive_known = false;
-    if (change->rules != 0) {
-        chat_note_policy(records->chat, at.stored_id);
-    }
     attend_answer(&at, &managed->reached, out);
 }
 

@@ -4,7 +4,6 @@
 #include "base/errors.h"
 #include "chat/attention/mention_list.h"
 #include "chat/channels/apply_reach.h"
-#include "chat/policy/policy_hints.h"
 
 #include <string.h>
 
@@ -35,7 +34,6 @@ bool policy_allows(struct record_access *records, const struct overlay_channel *
     if ((conversation.rules & rule) == 0) {
         return true;
     }
-    chat_note_policy(records->chat, channel_id(channel));
     return manager_role_of(policy_claims_of(command), sender,
                            conversation_is_marked(channel_id(channel)),
                            &conversation) != MANAGER_NONE ||

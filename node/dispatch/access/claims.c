@@ -2,7 +2,7 @@
 #include "dispatch/access/claims.h"
 
 #include "chat/policy/policy.h"
-#include "chat/policy/policy_hints.h"
+#include "chat/policy/policy_queries.h"
 
 static uint64_t public_claims(const struct auth_rules *rules, const struct principal *principal,
                               struct bytes id)
@@ -45,8 +45,8 @@ uint64_t claims_prepare(struct work *work, struct bytes channel_id, struct comma
 
 void claims_state(struct work *work, struct command *command)
 {
-    if (!chat_may_have_policy(work->dispatch->chat, command->channel_id)) {
-        work->may_lack_claims |= !conversation_may_be_private(command->channel_id);
+    if (!chat_may_have_policies(work->dispatch->chat)) {
+        work->may_lack_claims = true;
         return;
     }
     const uint64_t claims = claims_of_caller(work, command->channel_id);

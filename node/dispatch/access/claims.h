@@ -14,7 +14,7 @@
 uint64_t claims_prepare(struct work *work, struct bytes channel_id, struct command *command);
 
 /* For a command that a policy may restrict: sets its option `claims`, and names the caller in its
- * guard, if its channel may have one (chat/policy/policy_hints.h). */
+ * guard, if its channel may have one (chat/policy/policy_queries.h). */
 void claims_state(struct work *work, struct command *command);
 
 /* For reads: the claims of a view's caller, whatever its permission. NULL: auth.mode is off. */

@@ -7,7 +7,6 @@
 #include "chat/channels/conversation_queries.h"
 #include "chat/messages/records.h"
 #include "chat/policy/policy.h"
-#include "chat/policy/policy_hints.h"
 #include "dispatch/access/claims.h"
 #include "dispatch/dispatch_internal.h"
 
@@ -187,9 +186,6 @@ int channel_row_load_from(struct chat *chat, const struct channel_info *info, st
     if (rc == 0 && last_unix_ms != 0) {
         out->channel.activity_case = RAFTOGRAM__V1__CHANNEL__ACTIVITY_LAST_UNIX_MS;
         out->channel.last_unix_ms = last_unix_ms;
-    }
-    if (rc == 0 && out->channel.policy != NULL) {
-        chat_note_policy(chat, bytes_of_text(info->id));
     }
     return rc;
 }

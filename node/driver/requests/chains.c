@@ -4,7 +4,7 @@
 #include "chat/channels/conversation_queries.h"
 #include "chat/command_type.h"
 #include "chat/groups/group_queries.h"
-#include "chat/policy/policy_hints.h"
+#include "chat/policy/policy_queries.h"
 #include "driver/node_internal.h"
 
 static raft_index *bucket_of(struct node *node, struct bytes channel_id)
@@ -42,13 +42,12 @@ static void note_deletions(struct node *node, const struct node_request *request
     }
 }
 
-/* Under any policy, apply may refuse a message that was prepared without claims. */
 static bool may_be_closed(struct node *node, const struct channel_info *channel,
                           const struct command *message)
 {
     bool is_closed = false;
-    return chat_find_closed(node->chat, channel, &is_closed) != 0 || is_closed ||
-           (message->claims == 0 && chat_may_have_policy(node->chat, message->channel_id));
+    return chat_find_closed(node->chat, channel, message->claims != 0, &is_closed) != 0 ||
+           is_closed;
 }
 
 /* True if a channel that was there at `since_index` may not be there at the end of the log. */

@@ -19,7 +19,7 @@
 #include "base/pool.h"
 #include "chat/attention/attention.h"
 #include "chat/groups/group_queries.h"
-#include "chat/policy/policy_hints.h"
+#include "chat/policy/policy_queries.h"
 #include "dispatch/handler.h"
 #include "services/messages/extras.h"
 #include "services/messages/messages.h"
@@ -218,7 +218,7 @@ static bool is_channel_closed(struct chat *chat, struct bytes id)
     return chat_has_conversations(chat) &&
            (chat_find_private(chat, id, NULL, &channel) == 0 ||
             chat_find_channel(chat, id, &channel) == 0) &&
-           chat_find_closed(chat, &channel, &is) == 0 && is;
+           chat_find_closed(chat, &channel, true, &is) == 0 && is;
 }
 
 static void learn(struct dispatch_publish *publish, const char *id)
@@ -267,7 +267,8 @@ static bool is_open_to_stream(struct dispatch_publish *publish, const char *text
         publish->has_stored && !conversation_may_be_private(id) && !conversation_is_marked(id) &&
         (!access_may_lag(caller) || access_is_granted(publish->dispatch, caller, AUTH_SEND, id)) &&
         chat_find_channel(chat, id, &channel) == 0 &&
-        (!chat_has_conversations(chat) || chat_find_closed(chat, &channel, &is_closed) == 0) &&
+        (!chat_has_conversations(chat) ||
+         chat_find_closed(chat, &channel, true, &is_closed) == 0) &&
         !is_closed;
     if (is_open) {
         learn(publish, text);

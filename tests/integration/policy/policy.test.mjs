@@ -1,7 +1,7 @@
 // Channel policies, mostly through a follower.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { Team, bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
 import { Cluster } from '../lib/cluster.mjs';
 import { base64, openStream, textOf } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
@@ -9,6 +9,7 @@ import { exchange } from '../lib/http.mjs';
 import { IrcClient } from '../lib/irc.mjs';
 import { saveSecret } from '../lib/logins.mjs';
 import { callTool } from '../lib/mcp.mjs';
+import { WsClient } from '../lib/websocket.mjs';
 
 const FORBIDDEN = 'PERMISSION_DENIED FORBIDDEN';
 const REFUSED = 'PERMISSION_DENIED CHANNEL_RESTRICTED';
@@ -212,8 +213,9 @@ test('a stream stores nothing after the frame that a new policy refuses', async 
   assert.deepEqual(stored, texts.slice(0, stored.length));
 });
 
-test('a manager posts through a node that does not know of the policy', async () => {
-  const ids = ['unary', 'frames', 'loud', 'topic'];
+test('a manager posts through a restarted node, in the order of the calls', async (t) => {
+  const ordered = Array.from({ length: 8 }, (_, i) => `ordered${i}`);
+  const ids = ['unary', 'frames', 'loud', 'topic', ...ordered];
   for (const channelId of ids) await restricted(channelId, { [{ loud: 'mentioningEveryone', topic: 'curating' }[channelId] ?? 'posting']: RESTRICTED });
   await team.call(team.operator, 'Compact', {});
   await follower.process.stop();
@@ -223,6 +225,18 @@ test('a manager posts through a node that does not know of the policy', async ()
   await call('max', 'SetTopic', { channelId: 'topic', topic: 'mine' });
   assert.equal((await history('loud')).at(-1).mentioned.isEveryone, true);
   assert.deepEqual((await history('frames')).map(textOf), ['first', '1', '2', '3']);
+
+  const ws = await WsClient.open(follower.http);
+  t.after(() => ws.socket.terminate());
+  await callOn(ws, 'Authenticate', { token: tokenOf('max') });
+  for (const channelId of ordered) {
+    const sends = [];
+    for (let i = 0; i < 40; i += 1) {
+      sends.push(callOn(ws, 'SendMessage', message(channelId, String(i))));
+      await callOn(ws, 'WhoAmI', {}); // so that some are sent while the first ones are applied
+    }
+    assert.deepEqual((await Promise.all(sends)).map(({ sequence }) => Number(sequence)), sends.map((_, i) => i + 2));
+  }
 });
 
 test('raftogramctl shows and changes it', async () => {

@@ -2,7 +2,7 @@
  */
 #include "chat/channels/apply_managers.h"
 #include "chat/policy/policy.h"
-#include "chat/policy/policy_hints.h"
+#include "chat/policy/policy_queries.h"
 #include "unit/chat/private_fixture.h"
 
 #define EXPECT(f, command, expected) assert_int_equal(apply(f, command).outcome, expected)
@@ -71,20 +71,18 @@ static void test_a_send_with_claims_decodes_with_any_head(void **state)
     }
 }
 
-static void test_a_send_without_claims_is_refused_and_sets_the_hint(void **state)
+static void test_a_send_without_claims_is_refused_and_a_restarted_node_knows_that(void **state)
 {
     struct fixture f;
     open_room(&f);
-    assert_false(chat_may_have_policy(f.chat, bytes_of_text("room")));
+    assert_false(chat_may_have_policies(f.chat));
     assert_int_equal(set(&f, "max", CLAIM_MANAGE, RULES_ARE_SET | RULE_POSTING), COMMAND_OK);
-    assert_true(chat_may_have_policy(f.chat, bytes_of_text("room")));
-    assert_false(chat_may_have_policy(f.chat, bytes_of_text("other")));
+    assert_true(chat_may_have_policies(f.chat));
     assert_int_equal(chat_flush(f.chat, CHAT_FLUSH_NOW, 0), 0);
     chat_destroy(f.chat);
     assert_int_equal(chat_create(f.store, &f.chat), 0);
-    assert_false(chat_may_have_policy(f.chat, bytes_of_text("room")));
+    assert_true(chat_may_have_policies(f.chat));
     EXPECT(&f, post("max", 0), COMMAND_CHANNEL_RESTRICTED);
-    assert_true(chat_may_have_policy(f.chat, bytes_of_text("room")));
     DONE(&f, post("max", SENDER_IS_STATED | SENDER_HAS_MANAGE));
     DONE(&f, post("ann", SENDER_IS_STATED | SENDER_HAS_CREATE));
     EXPECT(&f, post("ann", SENDER_IS_STATED), COMMAND_CHANNEL_RESTRICTED);
@@ -123,7 +121,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_send_with_claims_decodes_with_any_head),
-        cmocka_unit_test(test_a_send_without_claims_is_refused_and_sets_the_hint),
+        cmocka_unit_test(test_a_send_without_claims_is_refused_and_a_restarted_node_knows_that),
         cmocka_unit_test(test_a_creator_counts_as_alone_only_within_the_limit),
         cmocka_unit_test(test_an_invalid_change_is_refused),
     };

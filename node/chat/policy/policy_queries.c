@@ -1,0 +1,25 @@
+/* Queries of policies. */
+#include "chat/policy/policy_queries.h"
+
+#include "chat/channels/conversation_queries.h"
+#include "chat/chat_internal.h"
+#include "chat/policy/policy.h"
+
+bool chat_may_have_policies(const struct chat *chat)
+{
+    return chat_has_conversations(chat) && atomic_load(&chat->command_format) >= POLICY_FORMAT;
+}
+
+int chat_find_closed(struct chat *chat, const struct channel_info *channel, bool has_claims,
+                     bool *out)
+{
+    struct buf value = {0};
+    struct conversation conversation = {0};
+    int rc = chat_find_conversation(chat, channel, &value);
+    rc = rc == 0 ? RECORD_DECODE(conversation_record, buf_bytes(&value), &conversation) : rc;
+    *out = (conversation.flags & CONVERSATION_IS_ARCHIVED) != 0 ||
+           (conversation.rules & RULE_POSTING) != 0 ||
+           (conversation.rules != 0 && !has_claims && !channel_is_private(channel));
+    buf_finish(&value);
+    return rc;
+}
