@@ -1,4 +1,5 @@
-/* Who a client is, and what it may do. This is the only place that decides either.
+/* Who a client is, and what its roles permit. chat/channels/permissions.h decides what those allow
+ * together with a channel's members and state.
  *
  *   struct auth_rules *rules = auth_acquire(auth);
  *   result = auth_verify_bearer(rules, token, now_ms, &principal, &login);

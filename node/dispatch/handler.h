@@ -2,7 +2,8 @@
  *
  * A method is its id in dispatch.h and one row, beside its functions:
  *
- *     METHOD(SET_TOPIC, "SetTopic", AUTH_SEND, METHOD_WRITES, set_topic_prepare, respond_channel),
+ *     METHOD(SET_TOPIC, "SetTopic", AUTH_SEND, METHOD_WRITES, set_topic_prepare, respond_channel,
+ *            .action = CHANNEL_CURATE),
  *
  * gRPC, HTTP and the WebSocket then serve a unary one. Its call, a `struct work`, has these steps:
  *
@@ -11,7 +12,7 @@
  * 2. prepare() checks the fields. For a write it encodes a command (work_prepare_command()). For a
  * read it sets request.kind to NODE_REQUEST_READ.
  * 3. Dispatch checks the row's permission on the request's channel_id or key. For an id that may be
- * a private channel's, apply decides about a write, and read() has to call reach_work().
+ * a private channel's, apply decides about a write, and read() has to call work_find_channel().
  * 4. A write goes through the log, and applied() responds: work_refuse_result() first, which
  * handles every failure. A read waits for a barrier, and read() responds; if the barrier fails,
  * applied() does.
@@ -28,9 +29,9 @@
 #include "dispatch/access/access.h"
 #include "dispatch/access/allowances.h"
 #include "dispatch/access/catch_up.h"
+#include "dispatch/access/channel_access.h"
 #include "dispatch/access/clients.h"
 #include "dispatch/access/login.h"
-#include "dispatch/access/reach.h"
 #include "dispatch/access/trail.h"
 #include "dispatch/jobs.h"
 #include "dispatch/service.h"
@@ -76,8 +77,8 @@ struct work {
     bool is_admitted;     /* its fields are good, and the caller has the right */
     bool is_denied;       /* the caller is not known, or has no right to call */
     bool is_privileged;   /* it uses `manage` or `access` of `conversations`, and is audited */
-    bool is_stranger;     /* reach_is_stranger(): its roles decide about every channel */
-    bool may_lack_claims; /* claims_state() knew of no policy */
+    bool is_stranger;     /* sender_has_no_channel(): its roles decide about every channel */
+    bool may_lack_claims; /* sender_claims_write() knew of no policy */
     void *progress;       /* of a read in several slices, which frees it; NULL: not begun */
     bool has_item;        /* a refusal is about one message of a batch, */
     uint32_t item;        /* at this position */
@@ -114,15 +115,11 @@ enum method_flag {
     METHOD_NAMES_OTHERS = 1 << 6, /* its user_id is whom it is about, not who acts */
     /* Without a channel_id the permission is not checked: the handler decides. */
     METHOD_CHANNEL_OPTIONAL = 1 << 7,
-    /* A read that conversations: [manage] allows without being a member. */
-    METHOD_FOR_MANAGERS = 1 << 8,
     /* It acts for a person who does not send it, and must not hold up that person's own writes. */
     METHOD_OWN_WINDOW = 1 << 9,
     METHOD_FOR_APPS = 1 << 10,  /* an app may call it without the permission (access/apps.h) */
-    METHOD_NO_GUESTS = 1 << 14, /* not even where a guest has the permission, or is a member */
-    /* Without `manage`, only a public channel's creator may: see reach_needs_creator(). */
-    METHOD_FOR_CREATOR = 1 << 15,
-    METHOD_PROBE = 1 << 16,           /* served at every capacity limit */
+    METHOD_NO_GUESTS = 1 << 14, /* not even with the permission; an action says that itself */
+    METHOD_PROBE = 1 << 16,     /* served at every capacity limit */
     METHOD_CHANGES_CLUSTER = 1 << 17, /* has effects, but is never forwarded as a command */
     METHOD_SUBSCRIBES = 1 << 18,      /* its stream is served by dispatch_subscribe() */
     METHOD_TEXT_ENCODING = 1 << 19,   /* its JSON request may have `encoding` */
@@ -158,7 +155,7 @@ struct method_row {
     void (*read)(struct work *work);
     const struct stream_handler *stream; /* in place of those, for dispatch_stream_open() */
     const char *forbidden;               /* says who may call it, if apply responds FORBIDDEN */
-    uint32_t leader_right; /* on a public channel: what the leader asks for beside `right` */
+    enum channel_action action;          /* what it does in a channel, at the least */
     const char *judged_as; /* the leader asks for the permissions of this method instead */
     enum dispatch_request_size request_size;
     const char *http_hint; /* see struct dispatch_method */
@@ -166,6 +163,11 @@ struct method_row {
      * sets the event's target and returns true. It gets unchecked commands of every kind. */
     bool (*event)(const struct command *command, struct admin_event *out);
 };
+
+static inline bool method_refuses_guests(const struct method_row *row)
+{
+    return (row->flags & METHOD_NO_GUESTS) != 0 || channel_action_refuses_guests(row->action);
+}
 
 /* After the flags come prepare, applied and, for a read, read; then other fields by their names. */
 #define METHOD(id_, name_, right_, flags_, ...)                                      \

@@ -35,6 +35,8 @@ static void add_method(const struct method_row *row)
     }
     CHECK(methods[row->id].row == NULL);
     CHECK(row->right != 0);
+    const bool is_in_channel = (row->right & AUTH_CHANNEL_RIGHTS) != 0 && row->right != AUTH_CREATE;
+    CHECK(is_in_channel == (row->action != CHANNEL_NO_ACTION));
     char *path = method_paths[row->id];
     int length = snprintf(path, sizeof(method_paths[0]), "/%s/%s", service->name, row->name);
     CHECK(length < (int)sizeof(method_paths[0]));

@@ -5,6 +5,7 @@
 #include "chat/attention/preferences.h"
 #include "chat/files/file_queries.h"
 #include "dispatch/access/moved.h"
+#include "dispatch/access/sender_claims.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/fields.h"
 #include "dispatch/response_memory.h"
@@ -138,11 +139,11 @@ bool dispatch_may_have_files(const struct dispatch *dispatch)
     return dispatch->options.file_quota_bytes != 0 || chat_has_files(dispatch->chat);
 }
 
-bool reach_work(struct work *work, const char *channel_id, struct channel_info *out)
+bool work_find_channel(struct work *work, const char *channel_id, struct channel_info *out)
 {
     struct dispatch_call *call = work->call;
-    if (reach_channel(work->dispatch, &call->caller, call->method, channel_id, call->request, out,
-                      &work->is_privileged, &call->status)) {
+    if (channel_access_find_for_call(work->dispatch, &call->caller, call->method, channel_id,
+                                     call->request, out, &work->is_privileged, &call->status)) {
         return true;
     }
     work->is_denied = true;
@@ -250,7 +251,9 @@ bool work_take_channel(struct work *work)
 bool work_prepare_command(struct work *work, const struct command *command)
 {
     struct command reaching = *command;
-    reach_prepare(work, &reaching);
+    struct access_view view = {0};
+    sender_claims_write(work, &view, &reaching);
+    access_close_view(&view);
     command_encode(&reaching, &work->command);
     return work_prepare_encoded(work);
 }
@@ -296,7 +299,8 @@ static void refuse_member(struct work *work)
     dispatch_finish_work(work, NULL);
 }
 
-/* Where apply has found no channel for the sender, its roles have the last word (reach.h). */
+/* Where apply has found no channel for the sender, its roles have the last word (channel_access.h).
+ */
 static void refuse_missing(struct work *work)
 {
     struct dispatch_call *call = work->call;

@@ -146,11 +146,11 @@ static bool is_own_bot(const struct attended *at, const uint8_t sender[ACCOUNT_K
 static bool may_read(const struct attended *at, const uint8_t sender[ACCOUNT_KEY_BYTES],
                      const struct command *subject)
 {
-    struct reached reached;
+    struct channel_access access;
     enum command_outcome outcome;
-    records_fail(at->records, apply_reach(at->records->chat, sender, subject, REACH_FOR_MEMBER,
-                                          &reached, &outcome));
-    return reached.channel != NULL;
+    records_fail(at->records, apply_find_access(at->records->chat, sender, subject, CHANNEL_READ,
+                                                &access, &outcome));
+    return access.channel != NULL;
 }
 
 static enum command_outcome check_answer(const struct attended *at,

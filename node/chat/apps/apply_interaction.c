@@ -148,7 +148,7 @@ static enum command_outcome check(struct step *step)
 {
     enum command_outcome outcome = COMMAND_OK;
     records_fail(&step->records,
-                 attention_refuse_archived(step->records.chat, step->origin.channel, &outcome));
+                 apply_refuse_archived(step->records.chat, step->origin.channel, &outcome));
     if (outcome == COMMAND_OK && step->original != NULL) {
         outcome = find_button(step);
     } else if (outcome == COMMAND_OK && is_bot_out_of_reach(step)) {
@@ -324,22 +324,23 @@ int apply_interaction(struct chat *chat, const struct command *command, struct c
     }
     const struct command place = {.channel_id = step.interaction.channel_id,
                                   .reach = (uint8_t)step.interaction.reach};
-    struct reached reached;
-    const int rc = apply_reach(chat, command->guard.subject, &place, REACH_FOR_MEMBER, &reached,
-                               &out->outcome);
-    if (reached.channel == NULL) {
+    struct channel_access access;
+    const int rc = apply_find_access(
+        chat, command->guard.subject, &place,
+        step.interaction.command.size > 0 ? CHANNEL_WRITE : CHANNEL_READ, &access, &out->outcome);
+    if (access.channel == NULL) {
         return rc;
     }
-    reached.channel->pins++;
-    step.origin = attended_of(&step.records, reached.channel);
-    interact(&step, reached.floor, out);
+    access.channel->pins++;
+    step.origin = attended_of(&step.records, access.channel);
+    interact(&step, access.floor, out);
     if (step.direct != NULL) {
         if (out->outcome == COMMAND_OK) {
-            apply_answer_channel(chat, &(struct reached){.channel = step.direct}, out);
+            apply_answer_channel(chat, &(struct channel_access){.channel = step.direct}, out);
         }
         step.direct->pins--;
     }
-    reached.channel->pins--;
+    access.channel->pins--;
     message_unref(step.edit);
     message_unref(step.original);
     buf_finish(&step.people);

@@ -4,7 +4,6 @@
 #include "chat/attention/apply_shared.h"
 #include "chat/channels/apply_channels.h"
 #include "chat/guests/apply_guests.h"
-#include "chat/policy/apply_rules.h"
 
 #include <string.h>
 
@@ -12,7 +11,7 @@
 struct step {
     struct attended at;
     const struct command *command;
-    struct reached reached;
+    struct channel_access access;
     struct reader_key reader;
     uint64_t flags; /* of the conversation */
     bool is_migrating;
@@ -57,36 +56,18 @@ static enum command_outcome set_default(const struct step *step)
     return count > ATTENTION_DEFAULTS_MAX ? COMMAND_TOO_MANY_DEFAULTS : COMMAND_OK;
 }
 
-static enum command_outcome archive(const struct step *step)
+static void archive(const struct step *step)
 {
-    enum command_outcome outcome =
-        (step->flags & CONVERSATION_IS_DIRECT) != 0 ? COMMAND_DIRECT_CHANNEL : COMMAND_OK;
-    if (step->reached.is_private && !step->reached.is_owner && outcome == COMMAND_OK &&
-        (step->command->reach & REACH_MANAGE) == 0) {
-        outcome = COMMAND_FORBIDDEN;
+    const bool is_by_manage = !step->access.facts.is_private &&
+                              channel_access_is_by_role(&step->access) &&
+                              attention_has_upkeep(step->at.records);
+    const uint64_t flags =
+        CONVERSATION_IS_ARCHIVED | (is_by_manage ? CONVERSATION_IS_ARCHIVED_BY_MANAGE : 0);
+    if ((step->flags & flags) == (step->command->setting != 0 ? flags : 0)) {
+        apply_withdraw_admin_event(step->at.records->chat, step->command);
     }
-    /* Whoever has made it a default has made it everybody's. */
-    if (step->command->is_creator_only && (step->flags & CONVERSATION_IS_DEFAULT) != 0) {
-        outcome = COMMAND_FORBIDDEN;
-    }
-    if (step->command->is_creator_only && step->command->setting == 0 &&
-        (step->flags & CONVERSATION_IS_ARCHIVED_BY_MANAGE) != 0) {
-        outcome = COMMAND_FORBIDDEN;
-    }
-    records_fail(step->at.records, attention_check_creator(step->at.records->chat, &step->reached,
-                                                           step->command, &outcome));
-    if (outcome == COMMAND_OK) {
-        const bool is_by_manage = !step->reached.is_private && !step->command->is_creator_only &&
-                                  attention_has_upkeep(step->at.records);
-        const uint64_t flags =
-            CONVERSATION_IS_ARCHIVED | (is_by_manage ? CONVERSATION_IS_ARCHIVED_BY_MANAGE : 0);
-        if ((step->flags & flags) == (step->command->setting != 0 ? flags : 0)) {
-            apply_withdraw_admin_event(step->at.records->chat, step->command);
-        }
-        set_flag(step, flags);
-        step->at.channel->is_archive_known = false;
-    }
-    return outcome;
+    set_flag(step, flags);
+    step->at.channel->is_archive_known = false;
 }
 
 static void set_settings(const struct step *step)
@@ -102,7 +83,7 @@ static void set_settings(const struct step *step)
 static enum command_outcome change_thread(const struct step *step, struct command_result *out)
 {
     const struct command *command = step->command;
-    uint64_t root = threads_find(&step->at, command->target_sequence, step->reached.floor,
+    uint64_t root = threads_find(&step->at, command->target_sequence, step->access.floor,
                                  command->operation == ATTENTION_FOLLOW);
     if (root == 0) {
         return COMMAND_TARGET_NOT_FOUND;
@@ -120,12 +101,8 @@ static enum command_outcome change_thread(const struct step *step, struct comman
 static enum command_outcome pin(const struct step *step)
 {
     const struct command *command = step->command;
-    if (!policy_allows(step->at.records, step->at.channel, command->guard.subject, command,
-                       RULE_CURATING)) {
-        return COMMAND_CHANNEL_RESTRICTED;
-    }
     struct message *message = NULL;
-    int rc = command->target_sequence < step->reached.floor
+    int rc = command->target_sequence < step->access.floor
                  ? ERR_NOT_FOUND
                  : apply_find_message(step->at.records->chat, step->at.channel,
                                       command->target_sequence, &message);
@@ -138,18 +115,27 @@ static enum command_outcome pin(const struct step *step)
                      : COMMAND_TARGET_NOT_FOUND;
 }
 
+static enum channel_action action_of(const struct command *command)
+{
+    switch (command->operation) {
+    case ATTENTION_JOIN:
+        return CHANNEL_JOIN;
+    case ATTENTION_LEAVE:
+        return CHANNEL_LEAVE;
+    case ATTENTION_PIN:
+        return CHANNEL_CURATE;
+    case ATTENTION_SET_DEFAULT:
+        return CHANNEL_SET_DEFAULT;
+    case ATTENTION_ARCHIVE:
+        return command->setting != 0 ? CHANNEL_ARCHIVE : CHANNEL_UNARCHIVE;
+    default:
+        return CHANNEL_READ;
+    }
+}
+
 static enum command_outcome decide(const struct step *step, struct command_result *out)
 {
-    const enum attention_operation operation = step->command->operation;
-    if (step->reached.is_private && (operation == ATTENTION_JOIN || operation == ATTENTION_LEAVE ||
-                                     operation == ATTENTION_SET_DEFAULT)) {
-        return COMMAND_NOT_PUBLIC;
-    }
-    if ((step->flags & CONVERSATION_IS_ARCHIVED) != 0 &&
-        (operation == ATTENTION_JOIN || operation == ATTENTION_PIN)) {
-        return COMMAND_CHANNEL_ARCHIVED;
-    }
-    switch (operation) {
+    switch ((enum attention_operation)step->command->operation) {
     case ATTENTION_JOIN:
         joins_join(&step->at, &step->reader,
                    step->command->is_indexed
@@ -172,12 +158,13 @@ static enum command_outcome decide(const struct step *step, struct command_resul
     case ATTENTION_SET_DEFAULT:
         return set_default(step);
     case ATTENTION_ARCHIVE:
-        return archive(step);
+        archive(step);
+        return COMMAND_OK;
     }
     return COMMAND_REFUSED;
 }
 
-void attend_answer(const struct attended *at, const struct reached *reached,
+void attend_answer(const struct attended *at, const struct channel_access *access,
                    struct command_result *out)
 {
     struct chat *chat = at->records->chat;
@@ -187,7 +174,7 @@ void attend_answer(const struct attended *at, const struct reached *reached,
     buf_reset(result);
     buf_append(result, conversation.data, conversation.size);
     records_fail(at->records, buf_failed(result) ? ERR_NOMEM : 0);
-    apply_answer_channel(chat, reached, out);
+    apply_answer_channel(chat, access, out);
     out->items = buf_bytes(result);
 }
 
@@ -195,11 +182,9 @@ int apply_attend(struct chat *chat, const struct command *command, struct comman
 {
     struct record_access records = {.chat = chat, .now_ms = (uint64_t)command->timestamp_ms};
     struct step step = {.command = command, .reader = reader_key_of(command->author_id)};
-    unsigned need = command->operation == ATTENTION_ARCHIVE
-                        ? REACH_FOR_MEMBER | REACH_FOR_MANAGER | REACH_ASKS_OWNER
-                        : REACH_FOR_MEMBER;
-    int rc = apply_reach(chat, command->guard.subject, command, need, &step.reached, &out->outcome);
-    struct overlay_channel *channel = step.reached.channel;
+    int rc = apply_find_access(chat, command->guard.subject, command, action_of(command),
+                               &step.access, &out->outcome);
+    struct overlay_channel *channel = step.access.channel;
     if (channel == NULL) {
         return rc;
     }
@@ -209,7 +194,7 @@ int apply_attend(struct chat *chat, const struct command *command, struct comman
     step.is_migrating = joins_is_migrating(&records, command);
     out->outcome = decide(&step, out);
     if (out->outcome == COMMAND_OK) {
-        attend_answer(&step.at, &step.reached, out);
+        attend_answer(&step.at, &step.access, out);
     }
     channel->pins--;
     return records_finish(&records);

@@ -3,7 +3,7 @@
 #ifndef RAFTOGRAM_CHAT_APPLY_ATTENTION_H
 #define RAFTOGRAM_CHAT_APPLY_ATTENTION_H
 
-#include "chat/channels/apply_reach.h"
+#include "chat/channels/apply_access.h"
 
 #include <string.h>
 
@@ -34,16 +34,6 @@ void attention_note_departure(struct record_access *records, struct bytes member
 
 /* The same for a command that itself needs COMMAND_UPKEEP_FORMAT. */
 void attention_order_sweep(struct record_access *records, struct bytes user_id);
-
-/* ---- apply_refusals.c ---- */
-
-/* Sets `outcome` to COMMAND_CHANNEL_ARCHIVED if the channel is. Also loads its `rules`. */
-int attention_refuse_archived(struct chat *chat, struct overlay_channel *channel,
-                              enum command_outcome *outcome);
-/* Sets `outcome` to COMMAND_FORBIDDEN if a public channel's creator alone may send the command, and
- * somebody else has. */
-int attention_check_creator(struct chat *chat, const struct reached *reached,
-                            const struct command *command, enum command_outcome *outcome);
 
 /* ---- apply_joins.c ---- */
 

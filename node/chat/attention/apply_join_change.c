@@ -20,18 +20,21 @@ static bool may_join(struct record_access *records, const struct command *comman
     return is_sender(command, id);
 }
 
-static enum command_outcome admit_guest(const struct attended *at, const struct join_change *change,
-                                        struct bytes id)
+static enum command_outcome admit_guest(const struct attended *at,
+                                        const struct channel_access *access, struct bytes id)
 {
     struct account account;
     if (!records_get_account(at->records, id, &account) || !account_is_guest(&account)) {
         return COMMAND_OK;
     }
-    return (change->options & JOINS_BY_MANAGE) != 0 ? guests_grant(at, id) : COMMAND_FORBIDDEN;
+    return channel_allows(&access->facts, &access->caller, CHANNEL_ADD_GUESTS)
+               ? guests_grant(at, id)
+               : COMMAND_FORBIDDEN;
 }
 
 static enum command_outcome add(const struct attended *at, const struct command *command,
-                                const struct join_change *change, bool is_creator)
+                                const struct join_change *change,
+                                const struct channel_access *access)
 {
     const bool needs_accounts = (change->options & JOINS_OF_ACCOUNTS) != 0;
     const bool is_migrating = joins_is_migrating(at->records, command);
@@ -40,12 +43,12 @@ static enum command_outcome add(const struct attended *at, const struct command 
         if (needs_accounts && !may_join(at->records, command, id)) {
             return COMMAND_USER_NOT_FOUND;
         }
-        const enum command_outcome outcome = admit_guest(at, change, id);
+        const enum command_outcome outcome = admit_guest(at, access, id);
         if (outcome != COMMAND_OK) {
             return outcome;
         }
         const struct reader_key reader = reader_key_of(id);
-        const bool is_counted = is_creator && (change->options & JOINS_BY_MANAGE) == 0 &&
+        const bool is_counted = access->caller.is_owner && !channel_access_is_by_role(access) &&
                                 !is_sender(command, id) &&
                                 joins_get(at, &reader, is_migrating).state != JOIN_CURRENT;
         joins_add(at, id, is_migrating);
@@ -60,19 +63,12 @@ static enum command_outcome add(const struct attended *at, const struct command 
 }
 
 static enum command_outcome decide(const struct attended *at, const struct command *command,
-                                   const struct join_change *change)
+                                   const struct join_change *change, struct channel_access *access)
 {
-    const struct conversation conversation = records_get_conversation(at->records, at->life);
-    const struct bytes sender = {command->guard.subject, ACCOUNT_KEY_BYTES};
-    const bool is_creator = bytes_equal(conversation.owner, sender);
-    if ((change->options & JOINS_BY_CREATOR) != 0 &&
-        (!is_creator || (conversation.flags & CONVERSATION_IS_DEFAULT) != 0)) {
-        return COMMAND_FORBIDDEN;
-    }
     if (change->operation == JOINS_ADD) {
-        return (conversation.flags & CONVERSATION_IS_ARCHIVED) != 0
-                   ? COMMAND_CHANNEL_ARCHIVED
-                   : add(at, command, change, is_creator);
+        const enum command_outcome outcome =
+            records_check_access(at->records, access, CHANNEL_ADD_MEMBERS);
+        return outcome == COMMAND_OK ? add(at, command, change, access) : outcome;
     }
     const struct bytes id = {change->user_ids.data, change->user_ids.size - 1};
     const struct reader_key reader = reader_key_of(id);
@@ -85,15 +81,21 @@ int apply_join_change(struct chat *chat, const struct command *command, struct c
 {
     struct record_access records = {.chat = chat};
     struct join_change change;
-    struct attended at;
+    struct channel_access access;
     if (join_change_decode(command->value, &change) != 0) {
         out->outcome = COMMAND_REFUSED;
-    } else if (!joins_open_channel(&records, change.channel_id, &at)) {
-        out->outcome = COMMAND_CHANNEL_NOT_FOUND;
-    } else {
-        out->outcome = decide(&at, command, &change);
+        return 0;
+    }
+    const enum channel_action action =
+        join_change_needs_manager(&change) ? CHANNEL_REMOVE_MEMBERS : CHANNEL_SEE;
+    out->outcome = records_find_access(&records, command->guard.subject, change.channel_id,
+                                       claims_read_joins(&change), action, &access);
+    if (out->outcome == COMMAND_OK) {
+        const struct attended at = attended_of(&records, access.channel);
+        at.channel->pins++;
+        out->outcome = decide(&at, command, &change, &access);
         if (out->outcome == COMMAND_OK) {
-            attend_answer(&at, &(struct reached){.channel = at.channel}, out);
+            attend_answer(&at, &access, out);
         }
         at.channel->pins--;
     }

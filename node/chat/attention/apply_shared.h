@@ -99,7 +99,7 @@ void threads_release(const struct attended *at, uint64_t root);
 /* ---- apply_attend.c ---- */
 
 /* Fills in the result of a command that returns its channel. */
-void attend_answer(const struct attended *at, const struct reached *reached,
+void attend_answer(const struct attended *at, const struct channel_access *access,
                    struct command_result *out);
 
 /* ---- apply_joins.c ---- */

@@ -27,6 +27,11 @@ struct join_change {
     struct bytes user_ids; /* a list (account.h) of 1 to CONVERSATION_ADDED_MAX; one to remove */
 };
 
+static inline bool join_change_needs_manager(const struct join_change *change)
+{
+    return change->operation == JOINS_REMOVE || (change->options & JOINS_BY_CREATOR) != 0;
+}
+
 /* Errors: ERR_CORRUPT. */
 int join_change_decode(struct bytes value, struct join_change *out);
 void join_change_encode(const struct join_change *change, struct buf *out);

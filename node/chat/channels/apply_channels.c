@@ -87,7 +87,7 @@ static int change(struct chat *chat, struct overlay_channel *channel,
     return 0;
 }
 
-static void answer_state(const struct reached *reached, struct command_result *out)
+static void answer_state(const struct channel_access *reached, struct command_result *out)
 {
     const struct store_channel_state *state = &reached->channel->state;
     bool has_floor = reached->floor > state->trimmed_sequence + 1;
@@ -100,7 +100,7 @@ static void answer_state(const struct reached *reached, struct command_result *o
     };
 }
 
-void apply_answer_channel(struct chat *chat, const struct reached *reached,
+void apply_answer_channel(struct chat *chat, const struct channel_access *reached,
                           struct command_result *out)
 {
     answer_channel(&chat->applier, reached->channel, out);
@@ -222,17 +222,12 @@ int apply_create_channel(struct chat *chat, uint64_t index, const struct command
 int apply_update_channel(struct chat *chat, const struct command *command,
                          struct command_result *out)
 {
-    struct reached reached;
-    int rc = apply_reach(chat, command->guard.subject, command, REACH_FOR_OWNER, &reached,
-                         &out->outcome);
+    struct channel_access reached;
+    int rc = apply_find_access(chat, command->guard.subject, command,
+                               command->has_retention ? CHANNEL_SET_RETENTION : CHANNEL_RENAME,
+                               &reached, &out->outcome);
     struct overlay_channel *channel = reached.channel;
     if (channel == NULL) {
-        return rc;
-    }
-    channel->pins++;
-    rc = attention_check_creator(chat, &reached, command, &out->outcome);
-    channel->pins--;
-    if (rc != 0 || out->outcome != COMMAND_OK) {
         return rc;
     }
     struct store_channel_state state = channel->state;
@@ -266,9 +261,9 @@ int apply_update_channel(struct chat *chat, const struct command *command,
 int apply_purge_channel(struct chat *chat, const struct command *command,
                         struct command_result *out)
 {
-    struct reached reached;
-    int rc = apply_reach(chat, command->guard.subject, command, REACH_FOR_OWNER, &reached,
-                         &out->outcome);
+    struct channel_access reached;
+    int rc = apply_find_access(chat, command->guard.subject, command, CHANNEL_PURGE, &reached,
+                               &out->outcome);
     struct overlay_channel *channel = reached.channel;
     if (channel == NULL) {
         return rc;
@@ -332,10 +327,9 @@ int apply_remove_channel(struct chat *chat, struct overlay_channel *channel)
 int apply_delete_channel(struct chat *chat, const struct command *command,
                          struct command_result *out)
 {
-    struct reached reached;
-    int rc = apply_reach(chat, command->guard.subject, command,
-                         REACH_FOR_OWNER | REACH_FOR_MANAGER | REACH_INTO_TRASH, &reached,
-                         &out->outcome);
+    struct channel_access reached;
+    int rc = apply_find_access(chat, command->guard.subject, command, CHANNEL_DELETE, &reached,
+                               &out->outcome);
     if (reached.channel == NULL) {
         return rc;
     }

@@ -3,7 +3,7 @@
 #ifndef RAFTOGRAM_CHAT_APPLY_CHANNELS_H
 #define RAFTOGRAM_CHAT_APPLY_CHANNELS_H
 
-#include "chat/channels/apply_reach.h"
+#include "chat/channels/apply_access.h"
 
 int apply_create_channel(struct chat *chat, uint64_t index, const struct command *command,
                          struct command_result *out);
@@ -28,7 +28,7 @@ int apply_touch_channel(struct chat *chat, struct overlay_channel *channel);
 int apply_set_trashed(struct chat *chat, struct overlay_channel *channel, bool is_trashed);
 int apply_remove_channel(struct chat *chat, struct overlay_channel *channel);
 /* Sets the result's channel_id, name and channel, as the sender sees them. */
-void apply_answer_channel(struct chat *chat, const struct reached *reached,
+void apply_answer_channel(struct chat *chat, const struct channel_access *reached,
                           struct command_result *out);
 
 #endif

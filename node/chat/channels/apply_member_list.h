@@ -3,7 +3,7 @@
 #ifndef RAFTOGRAM_CHAT_APPLY_MEMBER_LIST_H
 #define RAFTOGRAM_CHAT_APPLY_MEMBER_LIST_H
 
-#include "chat/channels/apply_reach.h"
+#include "chat/channels/apply_access.h"
 
 struct member_list {
     struct record_access records;

@@ -10,7 +10,6 @@
 #include "chat/channels/apply_member_list.h"
 #include "chat/hooks/apply_hooks.h"
 #include "chat/messages/apply_message.h"
-#include "chat/policy/apply_rules.h"
 #include "chat/trash/apply_trashed.h"
 
 #include <stdlib.h>
@@ -20,7 +19,7 @@
 struct step {
     struct member_list members;
     const struct command *command;
-    struct reached reached;
+    struct channel_access access;
     struct members_entry *entries; /* who joins or leaves */
     size_t entry_count;
     enum message_kind notice; /* that each of them gets; MESSAGE_PLAIN: none */
@@ -31,6 +30,11 @@ struct step {
 static bool has_flag(const struct step *step, unsigned flag)
 {
     return (step->members.conversation.flags & flag) != 0;
+}
+
+static bool may_read(const struct channel_access *access)
+{
+    return channel_allows(&access->facts, &access->caller, CHANNEL_READ);
 }
 
 /* ---- joining ---- */
@@ -65,7 +69,7 @@ static enum command_outcome list_newcomers(struct step *step)
             continue;
         }
         bool is_sender = memcmp(entry.key, step->command->guard.subject, sizeof(entry.key)) == 0;
-        if (is_sender && step->reached.channel != NULL && !step->reached.is_owner) {
+        if (is_sender && step->access.channel != NULL && !may_read(&step->access)) {
             return COMMAND_FORBIDDEN; /* a manager */
         }
         if (needs_accounts && !is_sender &&
@@ -83,7 +87,8 @@ static enum command_outcome list_newcomers(struct step *step)
 /* `adder_id` is that of the command's sender. */
 static enum command_outcome count_additions(struct step *step, struct bytes adder_id)
 {
-    if (has_flag(step, CONVERSATION_IS_DIRECT) || (step->command->reach & REACH_MANAGE) != 0) {
+    if (has_flag(step, CONVERSATION_IS_DIRECT) ||
+        grants_manage_private(claims_read(step->command).grants)) {
         return COMMAND_OK;
     }
     for (size_t i = 0; i < step->entry_count; i++) {
@@ -98,11 +103,11 @@ static enum command_outcome count_additions(struct step *step, struct bytes adde
 /* Nobody can show a newcomer more than they see themselves. */
 static enum command_outcome add_members(struct step *step)
 {
-    const struct reached *adder = &step->reached;
+    const struct channel_access *adder = &step->access;
     const struct store_channel_state *state = &adder->channel->state;
     enum command_outcome outcome = list_newcomers(step);
     outcome = outcome == COMMAND_OK ? count_additions(step, step->command->author_id) : outcome;
-    bool sees_all = (adder->is_member || adder->is_owner) && adder->floor == 0;
+    bool sees_all = may_read(adder) && adder->floor == 0;
     if (outcome != COMMAND_OK) {
         return outcome;
     }
@@ -131,14 +136,28 @@ static bool find_named(struct step *step, struct channel_member *out)
     return records_get_member(&step->members.records, step->members.life, step->key, out);
 }
 
+/* Only the leader's erasure removes a member without a sender. */
+static bool is_of_erasure(const struct command *command)
+{
+    static const uint8_t nobody[ACCOUNT_KEY_BYTES];
+    return command->kind == COMMAND_REMOVE_MEMBER &&
+           memcmp(command->guard.subject, nobody, sizeof(nobody)) == 0 &&
+           grants_manage_private(claims_read(command).grants);
+}
+
 static enum command_outcome remove_member(struct step *step)
 {
     const struct command *command = step->command;
     struct channel_member member;
     bool is_member = find_named(step, &member);
-    if (memcmp(step->key, command->guard.subject, sizeof(step->key)) != 0 &&
-        !step->reached.is_owner && (command->reach & REACH_MANAGE) == 0) {
-        return COMMAND_FORBIDDEN;
+    const bool is_own = memcmp(step->key, command->guard.subject, sizeof(step->key)) == 0;
+    const enum channel_action action = is_of_erasure(command) ? CHANNEL_REMOVE_ERASED
+                                       : is_own               ? CHANNEL_REMOVE_SELF
+                                                              : CHANNEL_REMOVE_MEMBERS;
+    const enum command_outcome outcome =
+        records_check_access(&step->members.records, &step->access, action);
+    if (outcome != COMMAND_OK) {
+        return outcome;
     }
     step->is_last_leaving = is_member && step->members.conversation.member_count == 1;
     if (!is_member || step->is_last_leaving) {
@@ -158,8 +177,8 @@ static enum command_outcome remove_member(struct step *step)
         const struct bytes enabled = members_find_enabled(&step->members);
         conversation->owner = enabled.size > 0 ? enabled : conversation->owner;
     }
-    if (is_owner && step->reached.channel->state.is_trashed) {
-        records_set_keeper(&step->members.records, step->reached.channel, conversation->owner);
+    if (is_owner && step->access.channel->state.is_trashed) {
+        records_set_keeper(&step->members.records, step->access.channel, conversation->owner);
     }
     step->notice = MESSAGE_LEFT;
     return COMMAND_OK;
@@ -184,9 +203,11 @@ static bool is_sender_heir(struct step *step)
 static enum command_outcome set_owner(struct step *step)
 {
     struct channel_member member;
-    if (!step->reached.is_owner && (step->command->reach & REACH_MANAGE) == 0 &&
-        !is_sender_heir(step)) {
-        return COMMAND_FORBIDDEN;
+    step->access.caller.is_heir = is_sender_heir(step);
+    const enum command_outcome outcome =
+        records_check_access(&step->members.records, &step->access, CHANNEL_SET_OWNER);
+    if (outcome != COMMAND_OK) {
+        return outcome;
     }
     if (!find_named(step, &member)) {
         return COMMAND_NOT_MEMBER;
@@ -203,22 +224,12 @@ static enum command_outcome set_owner(struct step *step)
 
 static enum command_outcome decide(struct step *step)
 {
-    if (has_flag(step, CONVERSATION_IS_ARCHIVED) &&
-        (step->command->kind == COMMAND_SET_TOPIC || step->command->kind == COMMAND_ADD_MEMBERS)) {
-        return COMMAND_CHANNEL_ARCHIVED;
-    }
     if (step->command->kind == COMMAND_SET_TOPIC) {
         step->members.conversation.topic = step->command->payload;
-        return policy_allows(&step->members.records, step->reached.channel,
-                             step->command->guard.subject, step->command, RULE_CURATING)
-                   ? COMMAND_OK
-                   : COMMAND_CHANNEL_RESTRICTED;
+        return COMMAND_OK;
     }
-    if (!step->reached.is_private) {
+    if (!step->access.facts.is_private) { /* a public channel has COMMAND_CHANGE_JOINS */
         return COMMAND_NOT_PRIVATE;
-    }
-    if (has_flag(step, CONVERSATION_IS_DIRECT)) {
-        return COMMAND_DIRECT_CHANNEL;
     }
     return step->command->kind == COMMAND_ADD_MEMBERS     ? add_members(step)
            : step->command->kind == COMMAND_REMOVE_MEMBER ? remove_member(step)
@@ -230,7 +241,7 @@ static enum command_outcome decide(struct step *step)
 /* Appends all notices, or none. */
 static int append_notices(struct chat *chat, const struct step *step)
 {
-    struct overlay_channel *channel = step->reached.channel;
+    struct overlay_channel *channel = step->access.channel;
     const struct store_channel_state before = channel->state;
     const uint64_t message_count = chat->applier.working.message_count;
     const struct client_id_digest no_client_id = {0};
@@ -268,7 +279,7 @@ static int finish(struct chat *chat, struct step *step, int rc, struct command_r
 {
     if (rc == 0 && out->outcome == COMMAND_OK && !step->is_last_leaving) {
         atomic_store(&chat->has_conversations, true);
-        apply_answer_channel(chat, &step->reached, out);
+        apply_answer_channel(chat, &step->access, out);
         out->items = buf_bytes(&chat->applier.result);
     }
     free(step->entries);
@@ -276,25 +287,25 @@ static int finish(struct chat *chat, struct step *step, int rc, struct command_r
     return rc != 0 ? rc : records_rc;
 }
 
-/* Only the leader's erasure removes a member without a sender. It goes on in the trash. */
-static bool is_of_erasure(const struct command *command)
+/* remove_member() and set_owner() ask for more. */
+static enum channel_action action_of(const struct command *command)
 {
-    static const uint8_t nobody[ACCOUNT_KEY_BYTES];
-    return command->kind == COMMAND_REMOVE_MEMBER &&
-           memcmp(command->guard.subject, nobody, sizeof(nobody)) == 0 &&
-           (command->reach & REACH_MANAGE) != 0;
+    if (command->kind == COMMAND_SET_TOPIC) {
+        return CHANNEL_CURATE;
+    }
+    if (command->kind == COMMAND_ADD_MEMBERS) {
+        return CHANNEL_ADD_MEMBERS;
+    }
+    return is_of_erasure(command) ? CHANNEL_REMOVE_ERASED : CHANNEL_SEE;
 }
 
 int apply_change_conversation(struct chat *chat, const struct command *command,
                               struct command_result *out)
 {
     struct step step = {.members.records.chat = chat, .command = command};
-    unsigned need = command->kind == COMMAND_SET_TOPIC
-                        ? REACH_FOR_MEMBER
-                        : REACH_FOR_MEMBER | REACH_FOR_MANAGER | REACH_ASKS_OWNER;
-    need |= is_of_erasure(command) ? REACH_INTO_TRASH : 0;
-    int rc = apply_reach(chat, command->guard.subject, command, need, &step.reached, &out->outcome);
-    struct overlay_channel *channel = step.reached.channel;
+    int rc = apply_find_access(chat, command->guard.subject, command, action_of(command),
+                               &step.access, &out->outcome);
+    struct overlay_channel *channel = step.access.channel;
     if (channel == NULL) {
         return rc;
     }
@@ -334,14 +345,14 @@ static int find_direct(struct chat *chat, struct step *step)
         return records->rc;
     }
     int rc =
-        apply_find_live_channel(chat, conversation_mark_id(id, &memory), &step->reached.channel);
+        apply_find_live_channel(chat, conversation_mark_id(id, &memory), &step->access.channel);
     if (rc != 0) {
         return rc == ERR_NOT_FOUND ? ERR_CORRUPT : rc;
     }
-    step->reached.channel->pins++;
-    step->members.life = apply_life_of(step->reached.channel);
+    step->access.channel->pins++;
+    step->members.life = apply_life_of(step->access.channel);
     step->members.conversation = records_get_conversation(records, step->members.life);
-    step->reached.channel->pins--;
+    step->access.channel->pins--;
     return store(chat, step);
 }
 
@@ -358,17 +369,17 @@ static int find_own(struct chat *chat, struct step *step, enum command_outcome *
     if (rc != 0) {
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }
-    const struct command own = {.channel_id = step->command->channel_id, .reach = REACH_PRIVATE};
-    rc = apply_reach(chat, step->command->guard.subject, &own, REACH_FOR_MEMBER, &step->reached,
-                     outcome);
-    if (step->reached.channel == NULL) {
-        return rc;
+    *outcome = records_find_access(&step->members.records, step->command->guard.subject,
+                                   step->command->channel_id, CLAIMS_OF_MEMBER, CHANNEL_READ,
+                                   &step->access);
+    if (*outcome != COMMAND_OK) {
+        return step->members.records.rc;
     }
-    step->reached.channel->pins++;
-    step->members.life = apply_life_of(step->reached.channel);
+    step->access.channel->pins++;
+    step->members.life = apply_life_of(step->access.channel);
     step->members.conversation =
         records_get_conversation(&step->members.records, step->members.life);
-    step->reached.channel->pins--;
+    step->access.channel->pins--;
     return store(chat, step);
 }
 
@@ -408,7 +419,7 @@ static int create(struct chat *chat, struct step *step, enum command_outcome *ou
     }
     int rc = store(chat, step);
     return rc == 0 ? apply_add_channel(chat, members->life, command, members->stored_id,
-                                       &step->reached.channel)
+                                       &step->access.channel)
                    : rc;
 }
 
@@ -426,12 +437,12 @@ int apply_create_private(struct chat *chat, uint64_t index, const struct command
         .command = command,
     };
     int rc = find_own(chat, &step, &out->outcome);
-    out->created = step.reached.channel != NULL;
+    out->created = step.access.channel != NULL;
     bool is_open = rc == 0 && out->outcome == COMMAND_OK && !out->created;
     if (is_open && has_flag(&step, CONVERSATION_IS_DIRECT)) {
         rc = find_direct(chat, &step);
     }
-    if (is_open && rc == 0 && step.reached.channel == NULL) {
+    if (is_open && rc == 0 && step.access.channel == NULL) {
         rc = create(chat, &step, &out->outcome);
         out->created = out->outcome == COMMAND_OK;
     }

@@ -1,8 +1,8 @@
 /* The log screen's rules for channels, their members and their guests. */
 #include "chat/attention/attention.h"
 #include "chat/attention/join_change.h"
+#include "chat/channels/claims.h"
 #include "chat/channels/conversation_queries.h"
-#include "chat/channels/managers.h"
 #include "chat/guests/guest.h"
 #include "chat/hooks/hook.h"
 #include "chat/make_private/move.h"
@@ -59,7 +59,7 @@ static bool is_doubtful_addition(struct log_screen *screen, const struct command
 /* A member may take a channel over from a disabled owner, and every substitute is disabled. */
 static bool is_doubtful_takeover(struct log_screen *screen, const struct command *command)
 {
-    if ((command->reach & (REACH_MANAGE | REACH_ACCESS)) != 0) {
+    if (claims_allow_in_private(command, false, 0, CHANNEL_SET_OWNER)) {
         return false;
     }
     const uint64_t life = screen_find_private(screen, command->channel_id);
@@ -200,7 +200,7 @@ static bool find_last_leaver(struct log_screen *screen, const struct command *co
     const struct conversation settings = read_settings(screen, life);
     const bool is_allowed = (settings.flags & CONVERSATION_IS_DIRECT) == 0 &&
                             (memcmp(subject, command->guard.subject, sizeof(subject)) == 0 ||
-                             (command->reach & (REACH_MANAGE | REACH_ACCESS)) != 0);
+                             claims_allow_in_private(command, false, 0, CHANNEL_REMOVE_MEMBERS));
     return is_allowed && settings.member_count == 1 && may_lack_members(screen, life) &&
            screen_has_record(screen, *out);
 }

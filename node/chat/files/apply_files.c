@@ -4,7 +4,7 @@
 #include "base/errors.h"
 #include "chat/accounts/apply_holdings.h"
 #include "chat/attention/apply_attention.h"
-#include "chat/channels/apply_reach.h"
+#include "chat/channels/apply_access.h"
 #include "chat/files/apply_bucket.h"
 #include "chat/import/apply_target.h"
 #include "chat/make_private/apply_former_ids.h"
@@ -163,16 +163,16 @@ static struct overlay_channel *find_channel(struct record_access *records,
                                             const struct command *command,
                                             enum command_outcome *outcome)
 {
-    struct reached reached = {0};
+    struct channel_access access = {0};
     struct import_state state;
     if (command->is_import) {
-        reached.channel = records_find_imported(records, command->channel_id, &state);
-        *outcome = reached.channel != NULL ? COMMAND_OK : COMMAND_CHANNEL_NOT_FOUND;
+        access.channel = records_find_imported(records, command->channel_id, &state);
+        *outcome = access.channel != NULL ? COMMAND_OK : COMMAND_CHANNEL_NOT_FOUND;
     } else {
-        records->rc = apply_reach(records->chat, command->guard.subject, command, REACH_FOR_MEMBER,
-                                  &reached, outcome);
+        records->rc = apply_find_access(records->chat, command->guard.subject, command,
+                                        CHANNEL_WRITE, &access, outcome);
     }
-    return reached.channel;
+    return access.channel;
 }
 
 /* Two uploads may have the same id only if they are unbound, and must not mix their chunks. */
@@ -232,7 +232,7 @@ static enum command_outcome begin(struct record_access *records, const struct co
     }
     channel->pins++;
     if (!command->is_import) { /* nothing could attach it in an archived channel */
-        records_fail(records, attention_refuse_archived(records->chat, channel, &outcome));
+        records_fail(records, apply_refuse_archived(records->chat, channel, &outcome));
     }
     if (outcome == COMMAND_OK) {
         outcome = create(records, command, change, channel);

@@ -8,28 +8,19 @@
 
 /* Finds a channel to which the inviter could add somebody now. */
 static enum command_outcome find_open(struct record_access *records, struct bytes inviter,
-                                      struct bytes id, struct reached *out, uint64_t *life)
+                                      struct bytes id, struct channel_access *out, uint64_t *life)
 {
-    const struct command naming = {.channel_id = id, .reach = REACH_PRIVATE};
-    enum command_outcome outcome = COMMAND_CHANNEL_NOT_FOUND;
     uint8_t subject[ACCOUNT_KEY_BYTES];
     if (records->rc != 0 || conversation_is_marked(id)) {
-        return outcome;
-    }
-    account_subject_key(inviter, subject);
-    records_fail(records,
-                 apply_reach(records->chat, subject, &naming, REACH_FOR_MEMBER, out, &outcome));
-    if (out->channel == NULL) {
         return COMMAND_CHANNEL_NOT_FOUND;
     }
-    *life = apply_life_of(out->channel);
-    out->channel->pins++;
-    const uint64_t flags = records_get_conversation(records, *life).flags;
-    out->channel->pins--;
-    if ((flags & CONVERSATION_IS_DIRECT) != 0) {
-        return COMMAND_DIRECT_CHANNEL;
+    account_subject_key(inviter, subject);
+    const enum command_outcome outcome =
+        records_find_access(records, subject, id, CLAIMS_OF_MEMBER, CHANNEL_ADD_GUESTS, out);
+    if (outcome == COMMAND_OK) {
+        *life = apply_life_of(out->channel);
     }
-    return (flags & CONVERSATION_IS_ARCHIVED) != 0 ? COMMAND_CHANNEL_ARCHIVED : COMMAND_OK;
+    return outcome;
 }
 
 enum command_outcome invites_find_channels(struct record_access *records, struct bytes inviter,
@@ -37,12 +28,12 @@ enum command_outcome invites_find_channels(struct record_access *records, struct
 {
     size_t count = 0;
     for (struct bytes id; account_list_next(&ids, &id);) {
-        struct reached reached;
+        struct channel_access access;
         uint64_t life = 0;
         if (++count > ACCOUNT_INVITE_CHANNELS_MAX) {
             return COMMAND_REFUSED;
         }
-        const enum command_outcome outcome = find_open(records, inviter, id, &reached, &life);
+        const enum command_outcome outcome = find_open(records, inviter, id, &access, &life);
         if (outcome != COMMAND_OK) {
             return outcome;
         }
@@ -57,7 +48,7 @@ enum command_outcome invites_find_channels(struct record_access *records, struct
 
 /* As AddChannelMembers: nobody can show a newcomer more than they see themselves. Returns false if
  * the channel is full. */
-static bool add_member(struct record_access *records, const struct reached *inviter,
+static bool add_member(struct record_access *records, const struct channel_access *inviter,
                        struct bytes user_id)
 {
     const struct overlay_channel *channel = inviter->channel;
@@ -88,29 +79,29 @@ void invites_admit(struct record_access *records, const struct account_token *in
     *out = (struct invite_notices){.inviter = invite->owner, .user_id = user_id};
     while (rest.size > sizeof(uint64_t) && out->count < ACCOUNT_INVITE_CHANNELS_MAX) {
         const uint64_t invited_life = load_u64(rest.data);
-        struct reached reached;
+        struct channel_access access;
         struct bytes id;
         uint64_t life = 0;
         rest = (struct bytes){(const char *)rest.data + sizeof(life), rest.size - sizeof(life)};
         if (!account_list_next(&rest, &id) ||
-            find_open(records, invite->owner, id, &reached, &life) != COMMAND_OK ||
+            find_open(records, invite->owner, id, &access, &life) != COMMAND_OK ||
             life != invited_life) {
             out->is_incomplete = true;
             continue;
         }
-        reached.channel->pins++;
-        if (reached.is_private && add_member(records, &reached, user_id)) {
-            out->channels[out->count++] = reached.channel;
+        access.channel->pins++;
+        if (access.facts.is_private && add_member(records, &access, user_id)) {
+            out->channels[out->count++] = access.channel;
             continue;
         }
-        const struct attended at = attended_of(records, reached.channel);
-        if (!reached.is_private &&
+        const struct attended at = attended_of(records, access.channel);
+        if (!access.facts.is_private &&
             (invite->is_guest == 0 || guests_grant(&at, user_id) == COMMAND_OK)) {
             joins_add(&at, user_id, false);
         } else {
             out->is_incomplete = true;
         }
-        reached.channel->pins--;
+        access.channel->pins--;
     }
 }
 

@@ -4,7 +4,7 @@
 #include "base/errors.h"
 #include "chat/accounts/apply_holdings.h"
 #include "chat/attention/apply_attention.h"
-#include "chat/channels/apply_reach.h"
+#include "chat/channels/apply_access.h"
 #include "chat/messages/send.h"
 
 #include <string.h>
@@ -216,7 +216,7 @@ static enum command_outcome change_in(struct record_access *records, const struc
     struct hook hook;
     enum command_outcome outcome = COMMAND_OK;
     if (change->operation == HOOK_CREATE || change->operation == HOOK_ADOPT) {
-        records_fail(records, attention_refuse_archived(records->chat, channel, &outcome));
+        records_fail(records, apply_refuse_archived(records->chat, channel, &outcome));
     }
     if (outcome != COMMAND_OK) {
         return outcome;
@@ -273,7 +273,7 @@ int apply_hook(struct chat *chat, const struct command *command, struct hook_pos
 {
     struct record_access records = {.chat = chat};
     struct hook_change change;
-    struct reached reached = {0};
+    struct channel_access access = {0};
     post->channel = NULL;
     if (hook_change_decode(command->value, &change) != 0 ||
         (change.operation == HOOK_ADOPT && !command->minds_leavers)) {
@@ -281,15 +281,15 @@ int apply_hook(struct chat *chat, const struct command *command, struct hook_pos
     } else if (change.operation == HOOK_PROGRESS) {
         *outcome = take_reports(&records, command->payload);
     } else {
-        /* An admin can remove a leaver's hook before a restore lets it post again. */
-        const unsigned need =
-            REACH_FOR_OWNER | (change.operation == HOOK_DELETE ? REACH_INTO_TRASH : 0);
-        records.rc = apply_reach(chat, command->guard.subject, command, need, &reached, outcome);
+        const enum channel_action action =
+            change.operation == HOOK_DELETE ? CHANNEL_DELETE_HOOK : CHANNEL_MANAGE_HOOKS;
+        records.rc =
+            apply_find_access(chat, command->guard.subject, command, action, &access, outcome);
     }
-    if (reached.channel != NULL) {
-        reached.channel->pins++;
-        *outcome = change_in(&records, command, &change, reached.channel, post);
-        reached.channel->pins--;
+    if (access.channel != NULL) {
+        access.channel->pins++;
+        *outcome = change_in(&records, command, &change, access.channel, post);
+        access.channel->pins--;
     }
     return records_finish(&records);
 }

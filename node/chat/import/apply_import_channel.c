@@ -93,8 +93,8 @@ static bool may_add(const struct step *step, const struct members_entry *entry)
     const bool is_caller = memcmp(entry->key, command->guard.subject, sizeof(entry->key)) == 0;
     return conversation->member_count + step->entry_count < CONVERSATION_MEMBERS_MAX &&
            (!is_caller || step->plan.target.last_sequence == 0) &&
-           (!step->is_used || ((command->reach & REACH_MANAGE) != 0 &&
-                               (conversation->flags & CONVERSATION_IS_ARCHIVED) == 0));
+           (!step->is_used ||
+            claims_allow_in_private(command, false, conversation->flags, CHANNEL_ADD_MEMBERS));
 }
 
 static void list_newcomer(struct step *step, struct bytes id)
@@ -233,7 +233,7 @@ static int change_channel(struct step *step)
                                        .author_id = command->author_id,
                                        .payload = buf_bytes(&step->announced),
                                        .guard = command->guard,
-                                       .reach = REACH_PRIVATE | REACH_MANAGE};
+                                       .reach = (uint8_t)claims_pack(CLAIMS_OF_MANAGER)};
         return apply_change_conversation(chat, &adding, &ignored);
     }
     if (step->channel != NULL) {

@@ -2,7 +2,7 @@
 #include "chat/import/apply_target.h"
 
 #include "base/errors.h"
-#include "chat/channels/apply_reach.h"
+#include "chat/channels/apply_access.h"
 
 struct overlay_channel *records_find_imported(struct record_access *records,
                                               struct bytes channel_id, struct import_state *state)

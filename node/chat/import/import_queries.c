@@ -5,6 +5,7 @@
 #include "base/errors.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/attention/attention_queries.h"
+#include "chat/channels/claims.h"
 #include "chat/channels/conversation_queries.h"
 #include "chat/chat_internal.h"
 #include "chat/groups/group_queries.h"
@@ -176,9 +177,9 @@ static int preview_members(struct chat *chat, const struct command *command,
     int rc = is_private
                  ? CHAT_READ(chat, NULL, &conversation, conversation_record, plan->target.life)
                  : 0;
-    const bool is_closed = is_private && plan->target.last_sequence != plan->state.entry_count &&
-                           ((command->reach & REACH_MANAGE) == 0 ||
-                            (conversation.flags & CONVERSATION_IS_ARCHIVED) != 0);
+    const bool is_closed =
+        is_private && plan->target.last_sequence != plan->state.entry_count &&
+        !claims_allow_in_private(command, false, conversation.flags, CHANNEL_ADD_MEMBERS);
     for (struct bytes id; rc == 0 && account_list_next(&members, &id);) {
         struct account account = {0};
         bool is_settled = false;
@@ -217,7 +218,7 @@ static int reveal_move(struct chat *chat, const struct command *command,
     if (rc == 0) {
         const struct bytes id = conversation_plain_id(private_id_bytes(&moved));
         rc = chat_find_private(chat, id, command->guard.subject, &info);
-        if (rc == 0 && (info.is_member || (command->reach & REACH_MANAGE) != 0)) {
+        if (rc == 0 && claims_allow_in_private(command, info.is_member, 0, CHANNEL_SEE)) {
             copy_text(out->private_id, sizeof(out->private_id), id);
         }
     }

@@ -6,13 +6,12 @@
 #include "chat/attention/additions.h"
 #include "chat/attention/apply_shared.h"
 #include "chat/channels/apply_channels.h"
-#include "chat/channels/apply_managers.h"
 #include "chat/channels/apply_member_list.h"
+#include "chat/channels/apply_writers.h"
 #include "chat/guests/apply_guests.h"
 #include "chat/hooks/apply_hooks.h"
 #include "chat/import/import.h"
 #include "chat/make_private/apply_former_ids.h"
-#include "chat/policy/policy.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -22,7 +21,8 @@ struct step {
     struct member_list members;
     const struct command *command;
     const struct move_change *change;
-    struct managed managed;
+    struct channel_access access;
+    struct conversation before;
     struct private_id memory; /* of members.stored_id */
     struct members_entry *entries;
     size_t entry_count;
@@ -49,15 +49,14 @@ static bool is_id_taken(struct step *step, struct command_result *out)
         out->outcome = COMMAND_REFUSED;
         return true;
     }
-    const struct command own = {.channel_id = private_id, .reach = REACH_PRIVATE};
-    struct reached reached;
-    records_fail(records, apply_reach(records->chat, step->command->guard.subject, &own,
-                                      REACH_FOR_MEMBER, &reached, &out->outcome));
-    if (reached.channel != NULL) {
-        const struct attended at = attended_of(records, reached.channel);
-        reached.channel->pins++;
-        attend_answer(&at, &reached, out);
-        reached.channel->pins--;
+    struct channel_access access;
+    out->outcome = records_find_access(records, step->command->guard.subject, private_id,
+                                       CLAIMS_OF_MEMBER, CHANNEL_READ, &access);
+    if (access.channel != NULL) {
+        const struct attended at = attended_of(records, access.channel);
+        access.channel->pins++;
+        attend_answer(&at, &access, out);
+        access.channel->pins--;
     }
     return true;
 }
@@ -102,8 +101,8 @@ static enum command_outcome list_members(struct step *step)
 /* Those who have not joined the public channel are added by this command. */
 static enum command_outcome count_additions(struct step *step)
 {
-    const struct attended at = attended_of(&step->members.records, step->managed.reached.channel);
-    for (size_t i = 1; i < step->entry_count && step->managed.role == MANAGER_CREATOR; i++) {
+    const struct attended at = attended_of(&step->members.records, step->access.channel);
+    for (size_t i = 1; i < step->entry_count && !channel_access_is_by_role(&step->access); i++) {
         const struct bytes id = step->entries[i].member.subject;
         const struct reader_key reader = reader_key_of(id);
         if (joins_get(&at, &reader, false).state != JOIN_CURRENT &&
@@ -117,28 +116,14 @@ static enum command_outcome count_additions(struct step *step)
 static enum command_outcome decide(struct step *step)
 {
     struct record_access *records = &step->members.records;
-    struct managed *managed = &step->managed;
-    enum command_outcome outcome = apply_find_managed(
-        records, step->command, step->change->channel_id, step->change->claims, managed);
-    if (outcome != COMMAND_OK) {
-        return outcome;
-    }
-    if (managed->reached.is_private) {
-        return COMMAND_NOT_PUBLIC;
-    }
-    if (step->change->life != 0 && step->change->life != apply_life_of(managed->reached.channel)) {
+    struct channel_access *access = &step->access;
+    const uint64_t life = apply_life_of(access->channel);
+    if (!access->facts.is_private && step->change->life != 0 && step->change->life != life) {
         return COMMAND_CHANNEL_NOT_FOUND;
     }
-    if ((managed->conversation.flags & CONVERSATION_IS_DEFAULT) != 0) {
-        return COMMAND_DEFAULT_CHANNEL;
-    }
-    /* As its owner, a creator could undo these. */
-    if (managed->role == MANAGER_CREATOR &&
-        ((managed->conversation.flags & CONVERSATION_IS_ARCHIVED_BY_MANAGE) != 0 ||
-         (managed->conversation.rules & RULES_BY_MANAGE) != 0)) {
-        return COMMAND_FORBIDDEN;
-    }
-    outcome = apply_check_sole_writer(records, managed);
+    step->before = records_get_conversation(records, life);
+    enum command_outcome outcome = records_check_access(records, access, CHANNEL_MAKE_PRIVATE);
+    outcome = outcome == COMMAND_OK ? apply_check_sole_writer(records, access) : outcome;
     outcome = outcome == COMMAND_OK ? list_members(step) : outcome;
     return outcome == COMMAND_OK ? count_additions(step) : outcome;
 }
@@ -149,7 +134,7 @@ static enum command_outcome decide(struct step *step)
 static void put_members(struct step *step)
 {
     struct member_list *members = &step->members;
-    const struct conversation *before = &step->managed.conversation;
+    const struct conversation *before = &step->before;
     struct buf *result = &members->records.chat->applier.result;
     members->conversation = (struct conversation){
         .flags = CONVERSATION_IS_PRIVATE | (before->flags & CONVERSATION_IS_ARCHIVED),
@@ -158,7 +143,7 @@ static void put_members(struct step *step)
         .posters = before->posters,
         .former_id = step->change->channel_id,
     };
-    guests_forget_channel(&members->records, members->life, &step->managed.conversation);
+    guests_forget_channel(&members->records, members->life, &step->before);
     members_add(members, step->entries, step->entry_count);
     members->conversation.owner = members->conversation.oldest;
     members_store(members);
@@ -200,7 +185,7 @@ static void put_readers(struct step *step, const struct attended *at)
 static void put_records(struct step *step)
 {
     struct member_list *members = &step->members;
-    struct attended at = attended_of(&members->records, step->managed.reached.channel);
+    struct attended at = attended_of(&members->records, step->access.channel);
     const struct hook heir = {
         .creator = step->entries[0].member.subject,
         .roles = step->change->roles,
@@ -227,7 +212,7 @@ static int move(struct step *step, struct command_result *out)
 {
     struct chat *chat = step->members.records.chat;
     struct applier *applier = &chat->applier;
-    struct overlay_channel *channel = step->managed.reached.channel;
+    struct overlay_channel *channel = step->access.channel;
     struct overlay_channel *tombstone = NULL;
     const struct store_channel row = {
         .number = apply_index(chat),
@@ -245,7 +230,7 @@ static int move(struct step *step, struct command_result *out)
     meter_count_channel(&applier->meter, sizeof(row.state) + row.id.size + row.name.size);
     apply_hash_bytes(&applier->working, row.id.data, row.id.size);
     atomic_store(&chat->has_conversations, true);
-    apply_answer_channel(chat, &step->managed.reached, out);
+    apply_answer_channel(chat, &step->access, out);
     out->items = buf_bytes(&applier->result);
     return 0;
 }
@@ -265,12 +250,18 @@ int apply_move(struct chat *chat, const struct command *command, const struct mo
     if (is_id_taken(&step, out)) {
         return records_finish(records);
     }
+    out->outcome = records_find_access(records, command->guard.subject, change->channel_id,
+                                       claims_unpack(change->claims), CHANNEL_MANAGE, &step.access);
+    if (out->outcome != COMMAND_OK) {
+        return records_finish(records);
+    }
+    step.access.channel->pins++;
     out->outcome = decide(&step);
     if (out->outcome == COMMAND_OK && records->rc == 0) {
         put_records(&step);
         records_fail(records, records->rc == 0 ? move(&step, out) : 0);
     }
-    apply_release_managed(&step.managed);
+    step.access.channel->pins--;
     free(step.entries);
     return records_finish(records);
 }

@@ -37,7 +37,7 @@ enum move_option {
 struct move_change {
     uint64_t operation;
     uint64_t options;
-    uint64_t claims; /* channels/managers.h */
+    uint64_t claims; /* channels/claims.h */
     uint64_t life;   /* with MOVE_CHANNEL: that whose joins the members were chosen by; 0: any */
     struct bytes channel_id;
     struct bytes private_id;

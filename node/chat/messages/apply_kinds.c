@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "chat/attention/apply_attention.h"
-#include "chat/channels/apply_reach.h"
+#include "chat/channels/apply_access.h"
 #include "chat/files/apply_files.h"
 #include "chat/messages/records.h"
 #include "chat/slack/apply_slack.h"
@@ -413,9 +413,9 @@ void apply_drop_changes(struct chat *chat)
 
 int apply_mark_read(struct chat *chat, const struct command *command, struct command_result *out)
 {
-    struct reached reached;
-    int rc = apply_reach(chat, command->guard.subject, command, REACH_FOR_MEMBER, &reached,
-                         &out->outcome);
+    struct channel_access reached;
+    int rc = apply_find_access(chat, command->guard.subject, command, CHANNEL_READ, &reached,
+                               &out->outcome);
     struct overlay_channel *channel = reached.channel;
     if (channel == NULL) {
         return rc;

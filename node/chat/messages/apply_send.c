@@ -5,7 +5,7 @@
 #include "chat/apps/apply_extras.h"
 #include "chat/attention/apply_attention.h"
 #include "chat/attention/mention_list.h"
-#include "chat/channels/apply_reach.h"
+#include "chat/channels/apply_access.h"
 #include "chat/files/apply_files.h"
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_message.h"
@@ -89,7 +89,7 @@ static int store_message(struct chat *chat, struct overlay_channel *channel,
     struct message *target = NULL;
     *outcome = COMMAND_OK;
     int rc = command->message_kind != MESSAGE_DELETE || command->payload.size > 0
-                 ? attention_refuse_archived(chat, channel, outcome)
+                 ? apply_refuse_archived(chat, channel, outcome)
                  : 0;
     if (rc == 0 && *outcome == COMMAND_OK) {
         rc = apply_prepare_kind(chat, channel, command, outcome, &repeated, &target);
@@ -109,18 +109,25 @@ static int store_message(struct chat *chat, struct overlay_channel *channel,
     return rc;
 }
 
-/* Only an edit or a deletion needs to know whether its sender is the owner. */
-static unsigned need_of(const struct command *message)
+/* As apply_find_access(). Sets `*may_moderate` in a private channel, unless it is NULL. */
+static int find_channel(struct chat *chat, const uint8_t sender[ACCOUNT_KEY_BYTES],
+                        const struct command *message, struct channel_access *out,
+                        bool *may_moderate, enum command_outcome *outcome)
 {
-    bool is_change =
-        message->message_kind == MESSAGE_EDIT || message->message_kind == MESSAGE_DELETE;
-    return is_change ? REACH_FOR_MEMBER | REACH_ASKS_OWNER : REACH_FOR_MEMBER;
+    const int rc = apply_find_access(chat, sender, message, CHANNEL_WRITE, out, outcome);
+    if (out->channel == NULL || !out->facts.is_private || may_moderate == NULL) {
+        return rc;
+    }
+    struct record_access records = {.chat = chat};
+    *may_moderate = records_check_access(&records, out, CHANNEL_MODERATE) == COMMAND_OK;
+    out->channel = records.rc == 0 ? out->channel : NULL;
+    return records_finish(&records);
 }
 
-/* In a private channel the owner moderates, and what a member cannot see is no target. */
-static void confine(struct command *message, bool is_owner, uint64_t floor)
+/* In a private channel `moderate` does not count, and what a member cannot see is no target. */
+static void confine(struct command *message, bool may_moderate, uint64_t floor)
 {
-    message->is_moderator = is_owner;
+    message->is_moderator = may_moderate;
     if (message->target_sequence != 0 && message->target_sequence < floor) {
         message->target_sequence = UINT64_MAX;
     }
@@ -145,17 +152,18 @@ int apply_send_to(struct chat *chat, struct overlay_channel *channel, const stru
 
 int apply_send_message(struct chat *chat, const struct command *command, struct command_result *out)
 {
-    struct reached reached;
+    struct channel_access access;
     struct command confined;
-    int rc = apply_reach(chat, command->guard.subject, command, need_of(command), &reached,
-                         &out->outcome);
-    struct overlay_channel *channel = reached.channel;
+    bool may_moderate = false;
+    int rc = find_channel(chat, command->guard.subject, command, &access,
+                          claims_cover_moderating(command) ? &may_moderate : NULL, &out->outcome);
+    struct overlay_channel *channel = access.channel;
     if (channel == NULL) {
         return rc;
     }
-    if (reached.is_private) {
+    if (access.facts.is_private) {
         confined = *command;
-        confine(&confined, reached.is_owner, reached.floor);
+        confine(&confined, may_moderate, access.floor);
         command = &confined;
     }
     return apply_send_to(chat, channel, command, out);
@@ -181,20 +189,21 @@ static int find_item_channels(struct chat *chat, const struct command *command,
     struct batch_item *items = chat->applier.items;
     struct command_messages messages = command_messages_of(command);
     struct command message;
-    struct reached reached = {0};
-    struct bytes reached_id = {0};
-    uint8_t reached_with = 0;
+    struct channel_access access = {0};
+    struct bytes found_id = {0};
+    uint8_t found_with = 0;
+    bool may_moderate = false;
     *count = 0;
     while (command_messages_next(&messages, &message)) {
         /* Most batches are of one channel. */
         int rc = 0;
-        if (!bytes_equal(message.channel_id, reached_id) || message.reach != reached_with) {
-            rc = apply_reach(chat, command->guard.subject, &message,
-                             REACH_FOR_MEMBER | REACH_ASKS_OWNER, &reached, &out->outcome);
-            reached_id = message.channel_id;
-            reached_with = message.reach;
+        if (!bytes_equal(message.channel_id, found_id) || message.reach != found_with) {
+            rc = find_channel(chat, command->guard.subject, &message, &access, &may_moderate,
+                              &out->outcome);
+            found_id = message.channel_id;
+            found_with = message.reach;
         }
-        struct overlay_channel *channel = reached.channel;
+        struct overlay_channel *channel = access.channel;
         if (channel == NULL) {
             out->item = (uint32_t)*count;
             return rc;
@@ -202,9 +211,9 @@ static int find_item_channels(struct chat *chat, const struct command *command,
         channel->pins++;
         struct batch_item *item = &items[(*count)++];
         item->channel = channel;
-        item->is_private = reached.is_private;
-        item->is_owner = reached.is_owner;
-        item->floor = reached.floor;
+        item->is_private = access.facts.is_private;
+        item->is_owner = may_moderate;
+        item->floor = access.floor;
         /* The look-ups that follow do not wait for the memory one after the other. */
         digest_client_id(chat, &message, &item->client_id);
         if (message.client_message_id.size > 0) {

@@ -2,6 +2,7 @@
 #include "chat/people/erasure_walk.h"
 
 #include "base/errors.h"
+#include "chat/channels/claims.h"
 #include "chat/channels/conversation_queries.h"
 #include "chat/files/file_queries.h"
 #include "chat/hooks/hook_queries.h"
@@ -136,7 +137,7 @@ static int look_at_memberships(struct step *step)
                 .channel_id = id,
                 .author_id = step->user_id,
                 .payload = step->user_id,
-                .reach = REACH_PRIVATE | REACH_NOT_PUBLIC | REACH_MANAGE,
+                .reach = (uint8_t)claims_pack(CLAIMS_OF_ERASURE),
                 .minds_leavers = true,
             };
             command_encode(&command, step->command);

@@ -3,7 +3,7 @@
 #ifndef RAFTOGRAM_CHAT_POLICY_H
 #define RAFTOGRAM_CHAT_POLICY_H
 
-#include "chat/channels/managers.h"
+#include "chat/channels/claims.h"
 
 #define POLICY_FORMAT 11
 #define POLICY_CHANGE_BYTES_MAX \
@@ -26,13 +26,6 @@ enum sender_claim {
     SENDER_HAS_MANAGE = 1 << 1,
     SENDER_HAS_CREATE = 1 << 2,
 };
-
-/* Returns an enum manager_claim for a command's options. */
-static inline uint64_t policy_claims_of(const struct command *command)
-{
-    return command->reach | ((command->claims & SENDER_HAS_MANAGE) != 0 ? CLAIM_MANAGE : 0u) |
-           ((command->claims & SENDER_HAS_CREATE) != 0 ? CLAIM_CREATE : 0u);
-}
 
 /* Returns whether RULE_POSTING or RULE_REPLYING covers a message. A deletion needs no payload, and
  * one that has it would bring a text to every subscriber. */

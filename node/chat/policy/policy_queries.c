@@ -17,8 +17,10 @@ int chat_find_closed(struct chat *chat, const struct channel_info *channel, bool
     struct conversation conversation = {0};
     int rc = chat_find_conversation(chat, channel, &value);
     rc = rc == 0 ? RECORD_DECODE(conversation_record, buf_bytes(&value), &conversation) : rc;
-    *out = (conversation.flags & CONVERSATION_IS_ARCHIVED) != 0 ||
-           (conversation.rules & RULE_POSTING) != 0 ||
+    struct channel_facts facts = {.is_private = channel_is_private(channel)};
+    const struct caller_facts anybody = {channel_action_grants(CHANNEL_POST), .is_member = true};
+    channel_facts_read(&facts, &conversation);
+    *out = !channel_allows(&facts, &anybody, CHANNEL_POST) ||
            (conversation.rules != 0 && !has_claims && !channel_is_private(channel));
     buf_finish(&value);
     return rc;

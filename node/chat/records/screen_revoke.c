@@ -1,7 +1,7 @@
 /* Carries out the revocations that a log screen has put off until after the log. */
 #include "base/errors.h"
 #include "chat/accounts/account_queries.h"
-#include "chat/channels/managers.h"
+#include "chat/channels/claims.h"
 #include "chat/records/record_types.h"
 #include "chat/records/screening.h"
 #include "chat/trash/trash.h"

@@ -2,7 +2,7 @@
 #include "chat/slack/apply_slack.h"
 
 #include "chat/apply_record_access.h"
-#include "chat/channels/apply_reach.h"
+#include "chat/channels/apply_access.h"
 #include "chat/make_private/apply_former_ids.h"
 #include "chat/slack/slack.h"
 

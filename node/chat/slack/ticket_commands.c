@@ -1,6 +1,6 @@
 /* The command that sets the secret of tickets, or counts a use of a response_url. */
 #include "base/errors.h"
-#include "chat/channels/apply_reach.h"
+#include "chat/channels/apply_access.h"
 #include "chat/command_type.h"
 #include "chat/slack/ticket.h"
 

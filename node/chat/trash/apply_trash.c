@@ -6,7 +6,7 @@
 #include "base/errors.h"
 #include "chat/attention/apply_shared.h"
 #include "chat/channels/apply_channels.h"
-#include "chat/channels/apply_managers.h"
+#include "chat/channels/apply_writers.h"
 #include "chat/hooks/apply_hooks.h"
 #include "chat/messages/apply_message.h"
 #include "chat/trash/apply_trashed.h"
@@ -24,10 +24,9 @@ static bool is_full(struct record_access *records, const uint8_t keeper[ACCOUNT_
     return count == TRASH_OWN_MAX;
 }
 
-static void end_default(struct record_access *records, const struct managed *managed)
+static void end_default(struct record_access *records, const struct overlay_channel *channel,
+                        struct conversation conversation)
 {
-    const struct overlay_channel *channel = managed->reached.channel;
-    struct conversation conversation = managed->conversation;
     struct bytes before = records_get(records, RECORD_KEY(default_channels_record));
     struct buf list = {0};
     for (struct bytes id; account_list_next(&before, &id);) {
@@ -49,29 +48,29 @@ static void move(struct record_access *records, struct overlay_channel *channel,
 }
 
 static enum command_outcome put(struct record_access *records, const struct command *command,
-                                const struct trash_change *change, const struct managed *managed)
+                                const struct trash_change *change,
+                                const struct channel_access *access)
 {
-    struct overlay_channel *channel = managed->reached.channel;
-    const bool is_limited = managed->reached.is_private
-                                ? (change->claims & (REACH_MANAGE | REACH_ACCESS)) == 0
-                                : managed->role == MANAGER_CREATOR;
-    const enum command_outcome outcome = apply_check_sole_writer(records, managed);
+    struct overlay_channel *channel = access->channel;
+    const struct conversation conversation =
+        records_get_conversation(records, apply_life_of(channel));
+    const bool is_by_role = channel_access_is_by_role(access);
+    const enum command_outcome outcome = apply_check_sole_writer(records, access);
     if (outcome != COMMAND_OK) {
         return outcome;
     }
-    if (is_limited && is_full(records, managed->sender)) {
+    if (!is_by_role && is_full(records, access->sender)) {
         return COMMAND_TRASH_FULL;
     }
-    if ((managed->conversation.flags & CONVERSATION_IS_DEFAULT) != 0) {
-        end_default(records, managed);
+    if ((conversation.flags & CONVERSATION_IS_DEFAULT) != 0) {
+        end_default(records, channel, conversation);
     }
     const int64_t now_ms = apply_time_in(channel, command);
     const struct trashed trashed = {
         .stored_id = channel_id(channel),
         .trashed_by = change->user_id,
         .trashed_ms = now_ms > 0 ? (uint64_t)now_ms : 0,
-        .keeper =
-            managed->role == MANAGER_BY_MANAGE ? (struct bytes){0} : managed->conversation.owner,
+        .keeper = is_by_role && !access->facts.is_private ? (struct bytes){0} : conversation.owner,
     };
     records_put_trashed(records, apply_life_of(channel), &trashed, true);
     move(records, channel, true);
@@ -80,16 +79,13 @@ static enum command_outcome put(struct record_access *records, const struct comm
 
 /* A channel that is not in the trash stays as it is, so that a repeated call succeeds. */
 static enum command_outcome restore(struct record_access *records, const struct command *command,
-                                    const struct managed *managed, struct command_result *out)
+                                    const struct channel_access *access, struct command_result *out)
 {
-    struct overlay_channel *channel = managed->reached.channel;
+    struct overlay_channel *channel = access->channel;
     const struct attended at = attended_of(records, channel);
-    if (channel->state.is_trashed && records_take_trashed(records, channel).keeper.size == 0 &&
-        managed->role == MANAGER_CREATOR) {
-        return COMMAND_FORBIDDEN;
-    }
-    attend_answer(&at, &managed->reached, out);
+    attend_answer(&at, access, out);
     if (channel->state.is_trashed) {
+        (void)records_take_trashed(records, channel);
         move(records, channel, false);
         items_tell_channel(records, channel_id(channel), NEWS_INBOX);
     } else {
@@ -98,38 +94,20 @@ static enum command_outcome restore(struct record_access *records, const struct 
     return COMMAND_OK;
 }
 
-/* As apply_find_managed(), also in the trash, where only its managers find a channel. */
-static enum command_outcome find_kept(struct record_access *records, const struct command *command,
-                                      const struct trash_change *change, struct managed *out)
-{
-    const struct command target = {.channel_id = change->channel_id,
-                                   .reach = (uint8_t)(change->claims & CLAIMS_REACH)};
-    struct reached reached;
-    enum command_outcome outcome;
-    records_fail(records, apply_reach(records->chat, command->guard.subject, &target,
-                                      REACH_FOR_MEMBER | REACH_FOR_MANAGER | REACH_INTO_TRASH,
-                                      &reached, &outcome));
-    if (reached.channel == NULL) {
-        return outcome != COMMAND_OK ? outcome : COMMAND_CHANNEL_NOT_FOUND;
-    }
-    const bool is_trashed = reached.channel->state.is_trashed;
-    outcome = apply_check_managed(records, command, reached.channel, change->claims, out);
-    return is_trashed && outcome == COMMAND_FORBIDDEN ? COMMAND_CHANNEL_NOT_FOUND : outcome;
-}
-
 static enum command_outcome manage(struct record_access *records, const struct command *command,
                                    const struct trash_change *change, struct command_result *out)
 {
     const bool is_put = change->operation == TRASH_PUT;
-    struct managed managed = {0};
-    enum command_outcome outcome =
-        is_put ? apply_find_managed(records, command, change->channel_id, change->claims, &managed)
-               : find_kept(records, command, change, &managed);
+    struct channel_access access;
+    enum command_outcome outcome = records_find_access(
+        records, command->guard.subject, change->channel_id, claims_unpack(change->claims),
+        is_put ? CHANNEL_TRASH : CHANNEL_RESTORE, &access);
     if (outcome == COMMAND_OK) {
-        outcome = is_put ? put(records, command, change, &managed)
-                         : restore(records, command, &managed, out);
+        access.channel->pins++;
+        outcome = is_put ? put(records, command, change, &access)
+                         : restore(records, command, &access, out);
+        access.channel->pins--;
     }
-    apply_release_managed(&managed);
     return outcome;
 }
 

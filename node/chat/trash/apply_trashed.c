@@ -1,7 +1,7 @@
 /* Writes the record of a trashed channel, and its entries in the index. */
 #include "chat/trash/apply_trashed.h"
 
-#include "chat/channels/apply_reach.h"
+#include "chat/channels/apply_access.h"
 
 void records_put_trashed(struct record_access *records, uint64_t life,
                          const struct trashed *trashed, bool is_added)

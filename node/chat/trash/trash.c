@@ -2,7 +2,7 @@
 #include "chat/trash/trash.h"
 
 #include "base/errors.h"
-#include "chat/channels/managers.h"
+#include "chat/channels/claims.h"
 #include "chat/command_fields.h"
 #include "chat/record_codec.h"
 

@@ -22,7 +22,7 @@ enum trash_operation {
 struct trash_change {
     uint64_t operation;
     struct bytes channel_id;
-    uint64_t claims;      /* channels/managers.h */
+    uint64_t claims;      /* channels/claims.h */
     struct bytes user_id; /* the sender; empty without logins */
     uint64_t keep_ms;
 };

@@ -259,7 +259,7 @@ bool access_is_deferred(const struct dispatch_method *method, struct bytes chann
 }
 
 /* A list has no channel of its own. It leaves out those in which the caller may not name others
- * (reach_sees_public()), so the permission on any channel is enough to ask. */
+ * (channel_lister_sees_public()), so the permission on any channel is enough to ask. */
 static bool may_name_others(const struct question *question, struct bytes target)
 {
     if (!question->method->is_listing) {
@@ -332,8 +332,7 @@ static bool decide_request(const struct question *question, const ProtobufCMessa
 /* It comes last, so that a hidden channel stays hidden. */
 static bool decide_guest(const struct question *question)
 {
-    if (question->principal->guest == NULL ||
-        (question->method->row->flags & METHOD_NO_GUESTS) == 0) {
+    if (question->principal->guest == NULL || !method_refuses_guests(question->method->row)) {
         return true;
     }
     dispatch_status_set(question->status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",

@@ -48,7 +48,8 @@ bool access_allow_call(struct dispatch *dispatch, struct dispatch_call *call, st
 /* True if the caller's roles are in the log, so that this node may not know all of them yet. */
 bool access_may_lag(const struct dispatch_caller *caller);
 
-/* True if access_allow() leaves this channel to reach.h, because its id may be a private one. */
+/* True if access_allow() leaves this channel to channel_access.h, because its id may be a private
+ * one. */
 bool access_is_deferred(const struct dispatch_method *method, struct bytes channel_id);
 /* Decides by the roles all the same. `message` may name a person, or be NULL. */
 bool access_allow_public(struct dispatch *dispatch, const struct dispatch_caller *caller,

@@ -203,7 +203,7 @@ bool allowance_applies(const struct work *work)
     const struct dispatch_caller *caller = &work->call->caller;
     return caller->principal != NULL &&
            !access_is_granted(work->dispatch, caller, AUTH_USERS, (struct bytes){0}) &&
-           !access_is_granted(work->dispatch, caller, AUTH_PRIVATE_MANAGE, (struct bytes){0});
+           !channel_access_manages_private(work);
 }
 
 static enum allowance_kind bytes_kind_of(const struct work *work)

@@ -121,7 +121,7 @@ bool dispatch_offers(struct dispatch *dispatch, const struct principal *principa
     if (method->is_of_accounts && !dispatch_has_accounts(dispatch)) {
         return false;
     }
-    if (principal_is_guest(principal) && (method->row->flags & METHOD_NO_GUESTS) != 0) {
+    if (principal_is_guest(principal) && method_refuses_guests(method->row)) {
         return false;
     }
     if (!access_is_on(dispatch) || principal == NULL || method->right == 0) {

@@ -9,27 +9,28 @@
 #define LISTED_AT_ONCE 128
 
 /* Even a holder of `access` has joined only where it is a member. */
-static int find_own(struct chat *chat, const struct reach_lister *lister, struct bytes stored_id,
+static int find_own(struct chat *chat, const struct channel_lister *lister, struct bytes stored_id,
                     struct channel_info *out)
 {
-    struct reach_lister own = *lister;
+    struct channel_lister own = *lister;
     own.sees_all = false;
     return moved_find_listed(chat, &own, stored_id, out);
 }
 
 /* Watchers stay interested in a public channel in the trash, to hear of its return. The members of
  * a private one are told anyway. */
-static int find_inactive(struct chat *chat, const struct reach_lister *lister,
+static int find_inactive(struct chat *chat, const struct channel_lister *lister,
                          struct bytes stored_id, struct channel_info *out)
 {
     if (conversation_is_marked(stored_id)) {
         return find_own(chat, lister, stored_id, out);
     }
-    return reach_sees_public(lister, stored_id) ? chat_find_kept_channel(chat, stored_id, out)
-                                                : ERR_NOT_FOUND;
+    return channel_lister_sees_public(lister, stored_id)
+               ? chat_find_kept_channel(chat, stored_id, out)
+               : ERR_NOT_FOUND;
 }
 
-int joined_find(struct chat *chat, const struct reach_lister *lister,
+int joined_find(struct chat *chat, const struct channel_lister *lister,
                 const struct chat_reader *reader, struct bytes stored_id, struct channel_info *out,
                 struct joined_details *details)
 {
@@ -58,7 +59,7 @@ struct side {
     char last[COMMAND_ID_BYTES_MAX + 1];
 };
 
-static int read_head(struct chat *chat, const struct reach_lister *lister, struct bytes prefix,
+static int read_head(struct chat *chat, const struct channel_lister *lister, struct bytes prefix,
                      struct side *side)
 {
     if (side->is_done || side->head.size > 0 || account_list_next(&side->rest, &side->head)) {
@@ -76,7 +77,7 @@ static int read_head(struct chat *chat, const struct reach_lister *lister, struc
 }
 
 /* Takes the side's head. Errors: also ERR_NOT_FOUND (it is not for this list). */
-static int take_head(struct chat *chat, const struct reach_lister *lister, struct bytes prefix,
+static int take_head(struct chat *chat, const struct channel_lister *lister, struct bytes prefix,
                      struct side *side, struct channel_info *out)
 {
     const struct bytes id = side->head;
@@ -98,7 +99,7 @@ static int take_head(struct chat *chat, const struct reach_lister *lister, struc
     return rc == 0 && !details.is_active && !lister->lists_inactive ? ERR_NOT_FOUND : rc;
 }
 
-int joined_list(struct chat *chat, const struct reach_lister *lister, struct bytes after,
+int joined_list(struct chat *chat, const struct channel_lister *lister, struct bytes after,
                 struct bytes prefix, size_t limit, struct channel_info *out, size_t *out_count,
                 bool *has_more)
 {
@@ -135,7 +136,7 @@ static int find_for_inbox(const struct inbox_walk *walk, struct bytes stored_id,
     return find_own(walk->chat, walk->finder, stored_id, out);
 }
 
-int joined_walk_inbox(struct chat *chat, const struct reach_lister *lister,
+int joined_walk_inbox(struct chat *chat, const struct channel_lister *lister,
                       const struct chat_reader *reader, struct inbox_walk *walk)
 {
     walk->chat = chat;
@@ -152,7 +153,7 @@ static int find_for_followed(const struct followed_list *list, struct bytes stor
     return find_own(list->chat, list->finder, stored_id, out);
 }
 
-int joined_load_followed(struct chat *chat, const struct reach_lister *lister,
+int joined_load_followed(struct chat *chat, const struct channel_lister *lister,
                          const struct chat_reader *reader, struct followed_list *list)
 {
     *list = (struct followed_list){

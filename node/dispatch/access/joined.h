@@ -1,11 +1,11 @@
-/* A reader's own channels and inbox, as far as the caller may know of them (reach.h). The cost
- * depends on these channels alone. */
+/* A reader's own channels and inbox, as far as the caller may know of them (channel_access.h). The
+ * cost depends on these channels alone. */
 #ifndef RAFTOGRAM_DISPATCH_JOINED_H
 #define RAFTOGRAM_DISPATCH_JOINED_H
 
 #include "chat/attention/followed.h"
 #include "chat/attention/inbox.h"
-#include "dispatch/access/reach.h"
+#include "dispatch/access/channel_access.h"
 
 /* What joined_find() has read, so that a row of the channel need not read it again. Zero it before
  * its first use, and finish `conversation` after its last. */
@@ -16,18 +16,18 @@ struct joined_details {
 };
 
 /* Finds a channel that the reader has joined. Errors: ERR_NOT_FOUND, those of the store. */
-int joined_find(struct chat *chat, const struct reach_lister *lister,
+int joined_find(struct chat *chat, const struct channel_lister *lister,
                 const struct chat_reader *reader, struct bytes stored_id, struct channel_info *out,
                 struct joined_details *details);
-/* reach_list() for a lister with `joined_reader`. */
-int joined_list(struct chat *chat, const struct reach_lister *lister, struct bytes after,
+/* channel_lister_list() for a lister with `joined_reader`. */
+int joined_list(struct chat *chat, const struct channel_lister *lister, struct bytes after,
                 struct bytes prefix, size_t limit, struct channel_info *out, size_t *out_count,
                 bool *has_more);
 /* Fills in the walk's chat, reader, subject and `find`, and runs it. */
-int joined_walk_inbox(struct chat *chat, const struct reach_lister *lister,
+int joined_walk_inbox(struct chat *chat, const struct channel_lister *lister,
                       const struct chat_reader *reader, struct inbox_walk *walk);
 /* Fills in the list's chat, reader and `find`, and loads it. */
-int joined_load_followed(struct chat *chat, const struct reach_lister *lister,
+int joined_load_followed(struct chat *chat, const struct channel_lister *lister,
                          const struct chat_reader *reader, struct followed_list *list);
 
 #endif

@@ -3,8 +3,8 @@
 #include "base/errors.h"
 #include "base/unconst.h"
 #include "chat/accounts/account_queries.h"
-#include "chat/policy/policy.h"
 #include "dispatch/access/events.h"
+#include "dispatch/access/sender_claims.h"
 #include "dispatch/access/standing.h"
 #include "dispatch/command_rows.h"
 #include "dispatch/dispatch_internal.h"
@@ -32,75 +32,23 @@ void access_describe(struct dispatch *dispatch, const struct dispatch_caller *ca
 
 /* ---- the leader ---- */
 
-static enum node_outcome judge_target(const struct trial *trial, struct bytes target,
-                                      struct bytes author)
-{
-    switch (auth_authorize(trial->rules, trial->principal, trial->method->right, target)) {
-    case AUTH_ALLOWED:
-        break;
-    case AUTH_HIDDEN:
-        return NODE_HIDDEN;
-    case AUTH_FORBIDDEN:
-        return NODE_FORBIDDEN;
-    }
-    bool is_own = author.size == 0 || bytes_equal(author, bytes_of_text(trial->principal->subject));
-    return is_own || auth_authorize(trial->rules, trial->principal, AUTH_SEND_AS, target) ==
-                         AUTH_ALLOWED
-               ? NODE_OK
-               : NODE_FORBIDDEN;
-}
-
-static bool lacks(const struct trial *trial, enum auth_right right, struct bytes channel_id)
-{
-    return auth_authorize(trial->rules, trial->principal, right, channel_id) != AUTH_ALLOWED;
-}
-
-/* The follower says whether the caller may change the messages of others, or manage the channel. */
-static bool claims_too_much(const struct trial *trial, const struct command *message)
-{
-    const struct bytes id = message->channel_id;
-    return (message->is_moderator && lacks(trial, AUTH_MODERATE, id)) ||
-           ((message->claims & SENDER_HAS_MANAGE) != 0 && lacks(trial, AUTH_MANAGE, id)) ||
-           ((message->claims & SENDER_HAS_CREATE) != 0 && lacks(trial, AUTH_CREATE, id));
-}
-
-static bool lacks_leader_right(const struct trial *trial, struct bytes channel_id)
-{
-    uint32_t right = trial->method->row->leader_right;
-    return right != 0 &&
-           auth_authorize(trial->rules, trial->principal, right, channel_id) == AUTH_FORBIDDEN;
-}
-
-static bool lacks_creator_check(const struct trial *trial, const struct command *command)
-{
-    return (trial->method->row->flags & METHOD_FOR_CREATOR) != 0 && !command->is_creator_only &&
-           auth_authorize(trial->rules, trial->principal, AUTH_MANAGE, command->channel_id) ==
-               AUTH_FORBIDDEN;
-}
-
-/* Membership is for apply to decide. */
 enum node_outcome trial_check_channel(const struct trial *trial, const struct command *message)
 {
-    uint32_t rights = auth_cluster_rights(trial->rules, trial->principal);
-    if (((message->reach & REACH_MANAGE) != 0 && (rights & AUTH_PRIVATE_MANAGE) == 0) ||
-        ((message->reach & REACH_ACCESS) != 0 && (rights & AUTH_PRIVATE_ACCESS) == 0)) {
-        return NODE_FORBIDDEN;
-    }
-    if ((message->reach & REACH_NOT_PUBLIC) != 0) {
-        return reach_is_stranger(trial->dispatch, trial->principal, message) ? NODE_FORBIDDEN
-                                                                             : NODE_OK;
-    }
-    return claims_too_much(trial, message) || lacks_leader_right(trial, message->channel_id) ||
-                   lacks_creator_check(trial, message)
-               ? NODE_FORBIDDEN
-               : judge_target(trial, message->channel_id, message->author_id);
+    struct claims claims = claims_read(message);
+    claims.names_other = message->author_id.size > 0 && !trial_is_caller(trial, message->author_id);
+    return trial_check_claims(trial, message->channel_id, claims);
 }
 
 enum node_outcome trial_check_target(const struct trial *trial, const struct command *command)
 {
-    bool is_key = (trial->method->right & AUTH_KV_RIGHTS) != 0;
-    return is_key ? judge_target(trial, command->key, command->author_id)
-                  : trial_check_channel(trial, command);
+    const uint32_t right = trial->method->right;
+    if ((right & AUTH_KV_RIGHTS) == 0) {
+        return trial_check_channel(trial, command);
+    }
+    return command->author_id.size == 0 && auth_authorize(trial->rules, trial->principal, right,
+                                                          command->key) == AUTH_ALLOWED
+               ? NODE_OK
+               : NODE_FORBIDDEN;
 }
 
 bool trial_has_rights(const struct trial *trial, uint32_t rights)
@@ -221,7 +169,7 @@ static enum node_outcome judge(struct dispatch *dispatch, struct auth_rules *rul
         events_describe(rules, trial.principal, called, &command, event);
     }
     if ((outcome == NODE_OK && principal_is_guest(trial.principal) &&
-         (trial.method->row->flags & METHOD_NO_GUESTS) != 0) ||
+         method_refuses_guests(trial.method->row)) ||
         (outcome == NODE_HIDDEN && may_lack_roles(&trial, &command))) {
         outcome = NODE_FORBIDDEN;
     }

@@ -60,7 +60,7 @@ static void leave_range(struct search *search)
  * caller may see. */
 struct channel_search {
     struct search names;
-    const struct reach_lister *lister;
+    const struct channel_lister *lister;
     struct channel_info *out;
     size_t limit;
     size_t count;
@@ -72,7 +72,7 @@ static void keep_visible(struct channel_search *search, const struct channel_inf
 {
     for (size_t i = 0; i < count && !search->has_more; i++) {
         const struct bytes id = bytes_of_text(found[i].id);
-        if (!is_found(&search->names, id) || !reach_sees_public(search->lister, id)) {
+        if (!is_found(&search->names, id) || !channel_lister_sees_public(search->lister, id)) {
             continue;
         }
         search->has_more = search->count == search->limit;
@@ -140,7 +140,7 @@ static bool insert(struct channel_search *search, const struct channel_info *fou
 /* Passes over those that are in the trash, or that the reader has left meanwhile. */
 static int add_private(struct chat *chat, struct channel_search *search, struct bytes after)
 {
-    const struct reach_lister *lister = search->lister;
+    const struct channel_lister *lister = search->lister;
     const size_t wanted = search->limit + 1;
     struct private_id last;
     struct buf list = {0};
@@ -156,7 +156,7 @@ static int add_private(struct chat *chat, struct channel_search *search, struct 
             const struct bytes stored_id = conversation_mark_id(id, &last);
             struct channel_info found;
             after = conversation_plain_id(stored_id);
-            rc = reach_find_listed(chat, lister, stored_id, &found);
+            rc = channel_lister_find(chat, lister, stored_id, &found);
             if (rc == 0 && !insert(search, &found, &at)) {
                 break;
             }
@@ -167,9 +167,9 @@ static int add_private(struct chat *chat, struct channel_search *search, struct 
     return rc;
 }
 
-int reach_list(struct chat *chat, const struct reach_lister *lister, struct bytes after,
-               struct bytes prefix, size_t limit, struct channel_info *out, size_t *out_count,
-               bool *has_more)
+int channel_lister_list(struct chat *chat, const struct channel_lister *lister, struct bytes after,
+                        struct bytes prefix, size_t limit, struct channel_info *out,
+                        size_t *out_count, bool *has_more)
 {
     if (lister->joined_reader != NULL) {
         return joined_list(chat, lister, after, prefix, limit, out, out_count, has_more);

@@ -31,9 +31,8 @@ void moved_amend_status(struct dispatch *dispatch, const struct dispatch_caller 
     struct channel_info channel;
     if (caller->principal == NULL || !moved_may_amend(status) ||
         chat_find_move(dispatch->chat, channel_id, &moved) != 0 ||
-        chat_find_private(dispatch->chat, conversation_plain_id(private_id_bytes(&moved)),
-                          caller->principal->standing.key, &channel) != 0 ||
-        !channel.is_member) {
+        channel_access_find_own(dispatch->chat, conversation_plain_id(private_id_bytes(&moved)),
+                                caller->principal->standing.key, &channel) != 0) {
         return;
     }
     dispatch_status_set(status, DISPATCH_NOT_FOUND, "CHANNEL_MOVED",
@@ -42,25 +41,25 @@ void moved_amend_status(struct dispatch *dispatch, const struct dispatch_caller 
     memcpy(status->moved_to, channel_plain_id(&channel), PRIVATE_ID_BYTES + 1);
 }
 
-static int find_moved(struct chat *chat, const struct reach_lister *lister, struct bytes former_id,
-                      struct channel_info *out)
+static int find_moved(struct chat *chat, const struct channel_lister *lister,
+                      struct bytes former_id, struct channel_info *out)
 {
     struct private_id moved;
     const int rc = chat_find_move(chat, former_id, &moved);
-    return rc == 0 ? reach_find_listed(chat, lister, private_id_bytes(&moved), out) : rc;
+    return rc == 0 ? channel_lister_find(chat, lister, private_id_bytes(&moved), out) : rc;
 }
 
-int moved_find_listed(struct chat *chat, const struct reach_lister *lister, struct bytes stored_id,
-                      struct channel_info *out)
+int moved_find_listed(struct chat *chat, const struct channel_lister *lister,
+                      struct bytes stored_id, struct channel_info *out)
 {
-    const int rc = reach_find_listed(chat, lister, stored_id, out);
+    const int rc = channel_lister_find(chat, lister, stored_id, out);
     return rc == ERR_NOT_FOUND ? find_moved(chat, lister, stored_id, out) : rc;
 }
 
-int moved_find_own(struct chat *chat, const struct reach_lister *lister, struct bytes former_id,
+int moved_find_own(struct chat *chat, const struct channel_lister *lister, struct bytes former_id,
                    struct channel_info *out)
 {
-    struct reach_lister own = *lister;
+    struct channel_lister own = *lister;
     own.sees_all = false;
     return find_moved(chat, &own, former_id, out);
 }

@@ -3,7 +3,7 @@
 #ifndef RAFTOGRAM_DISPATCH_MOVED_H
 #define RAFTOGRAM_DISPATCH_MOVED_H
 
-#include "dispatch/access/reach.h"
+#include "dispatch/access/channel_access.h"
 
 /* Turns a refusal of the former id into CHANNEL_MOVED if the caller is a member. Leaves every other
  * status as it is. */
@@ -12,12 +12,12 @@ void moved_amend_status(struct dispatch *dispatch, const struct dispatch_caller 
 /* True for the statuses that it may change. */
 bool moved_may_amend(const struct dispatch_status *status);
 
-/* As reach_find_listed(), for an id that a record holds. */
-int moved_find_listed(struct chat *chat, const struct reach_lister *lister, struct bytes stored_id,
-                      struct channel_info *out);
+/* As channel_lister_find(), for an id that a record holds. */
+int moved_find_listed(struct chat *chat, const struct channel_lister *lister,
+                      struct bytes stored_id, struct channel_info *out);
 /* Finds the channel that had this id, if the lister's reader is a member.
  * Errors: ERR_NOT_FOUND, those of the store. */
-int moved_find_own(struct chat *chat, const struct reach_lister *lister, struct bytes former_id,
+int moved_find_own(struct chat *chat, const struct channel_lister *lister, struct bytes former_id,
                    struct channel_info *out);
 
 #endif

@@ -7,7 +7,6 @@
 #include "chat/channels/conversation_queries.h"
 #include "chat/messages/records.h"
 #include "chat/policy/policy.h"
-#include "dispatch/access/claims.h"
 #include "dispatch/dispatch_internal.h"
 
 #include <stdlib.h>
@@ -109,16 +108,25 @@ static int fill_policy(const struct conversation *conversation, struct channel_r
         row->posters[policy->n_poster_ids++] = text;
         text = copy_text(text, id);
     }
-    row->flags = conversation->flags;
-    memset(row->owner, 0, sizeof(row->owner));
-    if (conversation->owner.size > 0) {
-        memcpy(row->owner, conversation->owner.data, sizeof(row->owner));
-    }
     row->bytes += CHANNEL_ROW_BYTES + conversation->posters.size + 2 * policy->n_poster_ids;
     return 0;
 }
 
-static int fill_row(const struct channel_info *info, struct bytes record, struct channel_row *row)
+static void fill_caller(const struct channel_info *info, const struct conversation *conversation,
+                        const struct channel_viewer *viewer, struct channel_row *row)
+{
+    Raftogram__V1__Channel *channel = &row->channel;
+    struct channel_facts facts = {0};
+    const struct caller_facts caller =
+        channel_access_describe_in(viewer->view, info, conversation, &facts);
+    if (channel->policy != NULL && channel_allows(&facts, &caller, CHANNEL_MANAGE)) {
+        channel->manager_case = RAFTOGRAM__V1__CHANNEL__MANAGER_IS_MANAGER;
+        channel->is_manager = true;
+    }
+}
+
+static int fill_row(const struct channel_info *info, struct bytes record,
+                    const struct channel_viewer *viewer, struct channel_row *row)
 {
     struct conversation conversation;
     int rc = RECORD_DECODE(conversation_record, record, &conversation);
@@ -153,21 +161,24 @@ static int fill_row(const struct channel_info *info, struct bytes record, struct
     rc = rc == 0 && conversation.rules != 0 ? fill_policy(&conversation, row) : rc;
     if (rc != 0) {
         channel_row_finish(row);
+    } else if (viewer != NULL && conversation.rules != 0) {
+        fill_caller(info, &conversation, viewer, row);
     }
     return rc;
 }
 
-int channel_row_load(struct chat *chat, const struct channel_info *info, struct channel_row *out)
+int channel_row_load(struct chat *chat, const struct channel_info *info,
+                     const struct channel_viewer *viewer, struct channel_row *out)
 {
     struct buf record = {0};
     int rc = chat_find_conversation(chat, info, &record);
-    rc = rc == 0 ? channel_row_load_from(chat, info, buf_bytes(&record), out) : rc;
+    rc = rc == 0 ? channel_row_load_from(chat, info, buf_bytes(&record), viewer, out) : rc;
     buf_finish(&record);
     return rc;
 }
 
 int channel_row_load_from(struct chat *chat, const struct channel_info *info, struct bytes record,
-                          struct channel_row *out)
+                          const struct channel_viewer *viewer, struct channel_row *out)
 {
     int64_t last_unix_ms = 0;
     int rc = 0;
@@ -175,7 +186,7 @@ int channel_row_load_from(struct chat *chat, const struct channel_info *info, st
         rc = chat_find_channel_time(chat, bytes_of_text(info->id), &last_unix_ms);
     }
     if (rc == 0) {
-        rc = fill_row(info, record, out);
+        rc = fill_row(info, record, viewer, out);
     }
     /* It was made private after `info` was read, so the record may be newer than the caller's
      * access. */
@@ -188,34 +199,6 @@ int channel_row_load_from(struct chat *chat, const struct channel_info *info, st
         out->channel.last_unix_ms = last_unix_ms;
     }
     return rc;
-}
-
-void channel_row_show_manager(struct channel_row *row, const struct access_view *view)
-{
-    static const uint8_t nobody[ACCOUNT_KEY_BYTES];
-    Raftogram__V1__Channel *channel = &row->channel;
-    if (channel->policy == NULL || (view != NULL && view->principal == NULL)) {
-        return;
-    }
-    const struct conversation conversation = {.flags = row->flags,
-                                              .owner = {row->owner, sizeof(row->owner)}};
-    if (manager_role_of(claims_of_view(view, bytes_of_text(channel->channel_id)),
-                        view != NULL ? view->principal->standing.key : nobody, channel->is_private,
-                        &conversation) != MANAGER_NONE) {
-        channel->manager_case = RAFTOGRAM__V1__CHANNEL__MANAGER_IS_MANAGER;
-        channel->is_manager = true;
-    }
-}
-
-void channel_row_show_caller(struct channel_row *row, const struct work *work)
-{
-    struct access_view view;
-    if (row->channel.policy != NULL) {
-        const bool is_limited =
-            access_open_view(work->dispatch, &work->call->caller, AUTH_READ, &view);
-        channel_row_show_manager(row, is_limited ? &view : NULL);
-        access_close_view(&view);
-    }
 }
 
 void channel_row_finish(struct channel_row *row)
@@ -238,12 +221,16 @@ bool channel_row_of_result(struct work *work, struct channel_info *info, struct 
     info->first_sequence = result->channel.first_sequence;
     info->stored_bytes = result->channel.stored_bytes;
     info->retention = result->channel.retention;
-    if (fill_row(info, result->items, out) != 0) {
+    info->is_member = false;
+    struct access_view view;
+    (void)access_open_view(work->dispatch, &work->call->caller, AUTH_READ, &view);
+    const int rc = fill_row(info, result->items, &(struct channel_viewer){.view = &view}, out);
+    access_close_view(&view);
+    if (rc != 0) {
         work->request.outcome = NODE_COMMIT_UNKNOWN;
         work_finish_with_outcome(work);
         return false;
     }
-    channel_row_show_caller(out, work);
     return true;
 }
 

@@ -15,26 +15,26 @@ struct channel_row {
     Raftogram__V1__Channel channel;
     Raftogram__V1__Retention retention;
     Raftogram__V1__ChannelPolicy policy;
-    uint64_t flags; /* these two of the conversation, with a policy */
-    uint8_t owner[ACCOUNT_KEY_BYTES];
     char **posters; /* and their texts */
     void *texts;    /* the topic and the members */
     size_t bytes;   /* about what it takes in a response */
 };
 
+/* For whom a row is. */
+struct channel_viewer {
+    const struct access_view *view;
+};
+
 /* `retention` may be NULL. */
 struct store_retention channel_retention_of(const Raftogram__V1__Retention *retention);
 
-/* Reads the rest of the channel. On success, finish the row.
+/* Reads the rest of the channel. `viewer` may be NULL. On success, finish the row.
  * Errors: ERR_NOT_FOUND (it was deleted meanwhile), those of the store. */
-int channel_row_load(struct chat *chat, const struct channel_info *info, struct channel_row *out);
+int channel_row_load(struct chat *chat, const struct channel_info *info,
+                     const struct channel_viewer *viewer, struct channel_row *out);
 /* The same with the result of chat_find_conversation(). */
 int channel_row_load_from(struct chat *chat, const struct channel_info *info, struct bytes record,
-                          struct channel_row *out);
-/* Completes a loaded row for its caller. NULL: auth.mode is off. */
-void channel_row_show_manager(struct channel_row *row, const struct access_view *view);
-/* The same for the caller of a unary call. */
-void channel_row_show_caller(struct channel_row *row, const struct work *work);
+                          const struct channel_viewer *viewer, struct channel_row *out);
 void channel_row_finish(struct channel_row *row);
 /* For `applied`: fills in the channel of a command's result. False: the call has been ended. */
 bool channel_row_of_result(struct work *work, struct channel_info *info, struct channel_row *out);

@@ -139,8 +139,8 @@ bool subscription_admit(struct dispatch_subscription *subscription,
     }
     if ((!access_is_deferred(method, id) &&
          !dispatch_authorize(dispatch, caller, method, id, status)) ||
-        !reach_channel(dispatch, caller, method, subscription->channel_id, NULL, channel,
-                       &is_privileged, status)) {
+        !channel_access_find_for_call(dispatch, caller, method, subscription->channel_id, NULL,
+                                      channel, &is_privileged, status)) {
         return false;
     }
     if (is_privileged && (!subscription->is_open || subscription->is_member)) {

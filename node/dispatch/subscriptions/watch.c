@@ -131,10 +131,10 @@ static void shrink(struct watch *watch)
     }
 }
 
-static bool may_know(const struct reach_lister *lister, struct bytes stored_id)
+static bool may_know(const struct channel_lister *lister, struct bytes stored_id)
 {
     return conversation_is_marked(stored_id) ? lister->sees_own
-                                             : reach_sees_public(lister, stored_id);
+                                             : channel_lister_sees_public(lister, stored_id);
 }
 
 /* Without logins nothing is counted, since an address may be a proxy's. */
@@ -163,7 +163,7 @@ static void note_inbox_of(struct watch *watch, struct bytes stored_id, enum chan
     struct channel_info channel;
     if (!conversation_is_marked(stored_id) ||
         (!watch->inbox.is_stale &&
-         reach_find_listed(chat, &watch->lister, stored_id, &channel) != ERR_NOT_FOUND)) {
+         channel_lister_find(chat, &watch->lister, stored_id, &channel) != ERR_NOT_FOUND)) {
         note_inbox(watch, news);
     }
 }
@@ -463,9 +463,9 @@ static void file(struct watch *watch)
 }
 
 static void open_lister(const struct watch *watch, const struct dispatch_caller *caller,
-                        struct reach_lister *out)
+                        struct channel_lister *out)
 {
-    reach_open_lister(watch->subscription->reader->dispatch, caller, watch_reader_id(watch), out);
+    channel_lister_open(watch->subscription->reader->dispatch, caller, watch_reader_id(watch), out);
     if (watch->subscription->events.is_personal) {
         out->is_personal = true;
     }
@@ -507,7 +507,7 @@ int watch_open(struct dispatch_subscription *subscription, const struct dispatch
     return 0;
 }
 
-static bool have_same_rights(const struct reach_lister *a, const struct reach_lister *b)
+static bool have_same_rights(const struct channel_lister *a, const struct channel_lister *b)
 {
     const struct principal *first = a->view.principal;
     const struct principal *second = b->view.principal;
@@ -532,22 +532,22 @@ static void note_difference(struct watch *watch, const struct principal_guest *g
 
 /* A guest's channels are known by name, so nothing has to be listed again. A listing would also
  * miss those that the guest has left, or that are deleted. */
-static void renew_guest(struct watch *watch, struct reach_lister *now)
+static void renew_guest(struct watch *watch, struct channel_lister *now)
 {
-    struct reach_lister before = watch->lister;
+    struct channel_lister before = watch->lister;
     note_difference(watch, before.view.principal->guest, now->view.principal->guest, true);
     watch->lister = *now;
     note_difference(watch, now->view.principal->guest, before.view.principal->guest, false);
     note_inbox(watch, NEWS_INBOX);
-    reach_close_lister(&before);
+    channel_lister_close(&before);
 }
 
 void watch_renew(struct watch *watch, const struct dispatch_caller *caller)
 {
-    struct reach_lister now;
+    struct channel_lister now;
     open_lister(watch, caller, &now);
     if (have_same_rights(&watch->lister, &now)) {
-        reach_close_lister(&now);
+        channel_lister_close(&now);
         return;
     }
     if (watch->phase != WATCH_FORMER && principal_is_guest(watch->lister.view.principal) &&
@@ -557,7 +557,7 @@ void watch_renew(struct watch *watch, const struct dispatch_caller *caller)
         return;
     }
     if (watch->phase == WATCH_FORMER) {
-        reach_close_lister(&watch->lister); /* nothing was sent with it */
+        channel_lister_close(&watch->lister); /* nothing was sent with it */
     } else {
         watch->former = watch->lister;
         watch->former_index = chat_applied(watch->subscription->reader->dispatch->chat);
@@ -583,8 +583,8 @@ void watch_close(struct watch *watch)
     }
     list_remove(&watch->link);
     list_remove(&watch->due_link);
-    reach_close_lister(&watch->lister);
-    reach_close_lister(&watch->former);
+    channel_lister_close(&watch->lister);
+    channel_lister_close(&watch->former);
     buf_finish(&watch->cursor);
     buf_finish(&watch->changed);
     unread_progress_finish(&watch->progress);

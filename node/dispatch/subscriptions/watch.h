@@ -65,9 +65,9 @@ struct watch {
     struct watch_inbox inbox;
     struct list link;     /* in one list of the watches */
     struct list due_link; /* in watches.due */
-    struct reach_lister lister;
-    struct reach_lister former; /* during WATCH_FORMER */
-    uint64_t former_index;      /* the last entry that was applied under those rights */
+    struct channel_lister lister;
+    struct channel_lister former; /* during WATCH_FORMER */
+    uint64_t former_index;        /* the last entry that was applied under those rights */
     enum watch_phase phase;
     struct buf cursor; /* of a listing */
     /* A list (chat/accounts/account.h) of stored ids, each followed by WATCH_CHANGED or

@@ -146,13 +146,13 @@ static int add_channel(struct draft *draft, const struct channel_info *info,
     const struct reader_state *state = joined != NULL ? &joined->state : NULL;
     int rc = watch_reader_id(draft->watch)[0] != '\0' ? count_unread(draft, state, change) : 0;
     if (rc == 0) {
-        rc = joined != NULL ? channel_row_load_from(chat, &change->info,
-                                                    buf_bytes(&joined->conversation), &change->row)
-                            : channel_row_load(chat, &change->info, &change->row);
+        const struct channel_viewer viewer = {&draft->watch->lister.view};
+        rc = joined != NULL
+                 ? channel_row_load_from(chat, &change->info, buf_bytes(&joined->conversation),
+                                         &viewer, &change->row)
+                 : channel_row_load(chat, &change->info, &viewer, &change->row);
     }
     if (rc == 0) {
-        const struct reach_lister *lister = &draft->watch->lister;
-        channel_row_show_manager(&change->row, lister->is_limited ? &lister->view : NULL);
         keep(draft, change);
     } else {
         free(change);
@@ -201,13 +201,13 @@ static int add_listed(struct draft *draft, const struct channel_info *info)
         return 0; /* the reader never had the right to know of it */
     }
     const struct bytes id = bytes_of_text(info->id);
-    int rc = reach_find_listed(draft->dispatch->chat, &watch->lister, id, &now);
+    int rc = channel_lister_find(draft->dispatch->chat, &watch->lister, id, &now);
     return rc == ERR_NOT_FOUND ? add_gone(draft, id, false) : rc;
 }
 
 static void end_listing(struct watch *watch)
 {
-    reach_close_lister(&watch->former);
+    channel_lister_close(&watch->former);
     buf_finish(&watch->cursor);
     watch->phase++;
 }
@@ -219,13 +219,13 @@ static int list_some(struct draft *draft, struct channel_info *found)
     size_t count = 0;
     size_t done = 0;
     bool has_more = false;
-    struct reach_lister lister = watch->phase == WATCH_FORMER ? watch->former : watch->lister;
+    struct channel_lister lister = watch->phase == WATCH_FORMER ? watch->former : watch->lister;
     lister.joined_reader = watch->subscription->is_joined_only ? &draft->reader : NULL;
     lister.lists_inactive = true;
     lister.lists_candidates = watch->phase == WATCH_LISTING;
-    int rc =
-        reach_list(draft->dispatch->chat, &lister, buf_bytes(&watch->cursor),
-                   bytes_of_text(watch_prefix(watch)), LISTED_AT_ONCE, found, &count, &has_more);
+    int rc = channel_lister_list(draft->dispatch->chat, &lister, buf_bytes(&watch->cursor),
+                                 bytes_of_text(watch_prefix(watch)), LISTED_AT_ONCE, found, &count,
+                                 &has_more);
     while (rc == 0 && done < count && !is_full(draft)) {
         rc = add_listed(draft, &found[done]);
         done += rc == 0;
@@ -265,7 +265,7 @@ static int add_changed(struct draft *draft, struct bytes entry)
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }
     struct channel_info info;
-    int rc = reach_find_listed(draft->dispatch->chat, &draft->watch->lister, id, &info);
+    int rc = channel_lister_find(draft->dispatch->chat, &draft->watch->lister, id, &info);
     if (rc == 0) {
         rc = add_channel(draft, &info, NULL);
     }

@@ -1,6 +1,7 @@
 /* Chains of commands: their gates, and the deletions that make a gate necessary. */
 #include "base/checksum.h"
 #include "chat/attention/mention_list.h"
+#include "chat/channels/claims.h"
 #include "chat/channels/conversation_queries.h"
 #include "chat/command_type.h"
 #include "chat/groups/group_queries.h"
@@ -66,7 +67,7 @@ static bool may_be_deleted(struct node *node, const struct command *message,
     struct channel_info channel;
     if (message->reach != 0 &&
         chat_find_private(node->chat, channel_id, sender->subject, &channel) == 0) {
-        return (!channel.is_member && (message->reach & REACH_ACCESS) == 0) ||
+        return !claims_allow_in_private(message, channel.is_member, 0, CHANNEL_WRITE) ||
                may_be_closed(node, &channel, message);
     }
     chat_begin_memory_reads();

@@ -109,8 +109,7 @@ static void list_read(struct work *work)
     const Raftogram__V1__ListAdminEventsRequest *request = (const void *)work->call->request;
     struct page page = {
         .chat = work->dispatch->chat,
-        .shows_private = access_is_granted(work->dispatch, &work->call->caller, AUTH_PRIVATE_MANAGE,
-                                           (struct bytes){0}),
+        .shows_private = channel_access_manages_private(work),
     };
     struct admin_event_cursor cursor;
     bool has_more = false;

@@ -107,7 +107,7 @@ static void get_read(struct work *work)
     const struct bytes user_id = bytes_of_text(caller != NULL ? caller->subject : "");
     struct chat *chat = work->dispatch->chat;
     struct channel_info channel;
-    if (!reach_work(work, request->channel_id, &channel)) {
+    if (!work_find_channel(work, request->channel_id, &channel)) {
         return;
     }
     struct buf memory = {0};
@@ -137,6 +137,6 @@ static void get_read(struct work *work)
 
 const struct method_row apps_acknowledgement_methods[] = {
     METHOD(GET_INTERACTION, "GetInteraction", AUTH_READ, 0, get_prepare, work_finish_with_outcome,
-           get_read),
+           get_read, .action = CHANNEL_READ),
     {0},
 };

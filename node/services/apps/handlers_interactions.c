@@ -5,6 +5,7 @@
 #include "chat/apps/app.h"
 #include "chat/apps/extras.h"
 #include "chat/apps/interaction.h"
+#include "dispatch/access/sender_claims.h"
 #include "services/apps/apps.h"
 
 #include <string.h>
@@ -30,9 +31,7 @@ static bool prepare(struct work *work, struct interaction interaction)
     char id[PRIVATE_ID_BYTES + 1] = PRIVATE_ID_PREFIX;
     random_bytes(random, sizeof(random));
     hex_write(random, sizeof(random), id + strlen(PRIVATE_ID_PREFIX));
-    struct command place = {.channel_id = interaction.channel_id};
-    reach_prepare(work, &place);
-    interaction.reach = place.reach;
+    interaction.reach = (uint8_t)claims_pack(sender_claims_on(work, interaction.channel_id));
     interaction.user_id = bytes_of_text(work->call->caller.principal->subject);
     interaction.new_id = bytes_of_text(id);
     struct buf value = {0};
@@ -125,13 +124,13 @@ enum node_outcome apps_check_interaction(const struct trial *trial, const struct
             (interaction.command.size > 0 ? DISPATCH_RUN_COMMAND : DISPATCH_PRESS_BUTTON)) {
         return NODE_FORBIDDEN;
     }
-    const struct command place = {.channel_id = interaction.channel_id,
-                                  .reach = (uint8_t)interaction.reach};
-    return trial_check_channel(trial, &place);
+    return trial_check_claims(trial, interaction.channel_id, claims_unpack(interaction.reach));
 }
 
 const struct method_row apps_interaction_methods[] = {
-    METHOD(RUN_COMMAND, "RunCommand", AUTH_SEND, METHOD_WRITES, run_command_prepare, respond),
-    METHOD(PRESS_BUTTON, "PressButton", AUTH_READ, METHOD_WRITES, press_button_prepare, respond),
+    METHOD(RUN_COMMAND, "RunCommand", AUTH_SEND, METHOD_WRITES, run_command_prepare, respond,
+           .action = CHANNEL_WRITE),
+    METHOD(PRESS_BUTTON, "PressButton", AUTH_READ, METHOD_WRITES, press_button_prepare, respond,
+           .action = CHANNEL_READ),
     {0},
 };

@@ -3,7 +3,6 @@
 
 #include "base/errors.h"
 #include "base/hex.h"
-#include "dispatch/access/claims.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -15,9 +14,6 @@ bool attend_prepare(struct work *work, const char *channel_id, const char *perso
     command.channel_id = bytes_of_text(channel_id);
     command.author_id = bytes_of_text(person_id);
     work_name_sender(work, &command);
-    if (command.operation == ATTENTION_PIN) {
-        claims_state(work, &command);
-    }
     return work_refuse_command(work, &command) && work_prepare_command(work, &command);
 }
 

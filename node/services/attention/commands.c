@@ -1,6 +1,6 @@
 /* The leader's checks of the commands of `attention`, and the statuses of their refusals. */
 #include "chat/attention/join_change.h"
-#include "dispatch/command_rows.h"
+#include "dispatch/access/sender_claims.h"
 
 static enum node_outcome check_preference(const struct trial *trial, const struct command *command)
 {
@@ -13,20 +13,7 @@ static enum node_outcome check_joins(const struct trial *trial, const struct com
     if (join_change_decode(command->value, &change) != 0) {
         return NODE_FORBIDDEN;
     }
-    const uint32_t right = change.operation == JOINS_ADD              ? AUTH_SEND
-                           : (change.options & JOINS_BY_CREATOR) != 0 ? AUTH_CREATE
-                                                                      : AUTH_MANAGE;
-    if ((change.options & JOINS_BY_MANAGE) != 0 &&
-        auth_authorize(trial->rules, trial->principal, AUTH_MANAGE, change.channel_id) ==
-            AUTH_FORBIDDEN) {
-        return NODE_FORBIDDEN;
-    }
-    const enum node_outcome outcome =
-        trial_check_channel(trial, &(struct command){.channel_id = change.channel_id});
-    return outcome == NODE_OK && auth_authorize(trial->rules, trial->principal, right,
-                                                change.channel_id) != AUTH_ALLOWED
-               ? NODE_FORBIDDEN
-               : outcome;
+    return trial_check_claims(trial, change.channel_id, claims_read_joins(&change));
 }
 
 const struct command_rule attention_rules[] = {

@@ -129,15 +129,15 @@ static void list_read(struct work *work)
     struct followed_page page = {.is_unread_only = request->unread_only,
                                  .limit = work_clamp_limit(request->limit)};
     struct inbox_position after;
-    struct reach_lister lister;
+    struct channel_lister lister;
     struct chat_reader reader;
     (void)page_token_parse(request->page_token, &after);
-    reach_open_lister(work->dispatch, &work->call->caller, request->reader_id, &lister);
+    channel_lister_open(work->dispatch, &work->call->caller, request->reader_id, &lister);
     work->is_privileged = lister.is_privileged && lister.is_for_other;
     int rc = chat_find_reader(chat, bytes_of_text(request->reader_id), false, &reader);
     rc = rc == 0 ? joined_load_followed(chat, &lister, &reader, &page.all) : rc;
     rc = rc == 0 ? fill_page(&page, &after) : rc;
-    reach_close_lister(&lister);
+    channel_lister_close(&lister);
     if (rc == 0) {
         respond(work, &page);
     } else {
@@ -152,6 +152,6 @@ static void list_read(struct work *work)
 
 const struct method_row followed_methods[] = {
     METHOD(LIST_THREADS, "ListThreads", AUTH_READ, METHOD_LISTS, list_prepare,
-           work_finish_with_outcome, list_read),
+           work_finish_with_outcome, list_read, .action = CHANNEL_READ),
     {0},
 };

@@ -136,16 +136,16 @@ static void run_slice(struct reader_job *job, struct reader *thread)
     const Raftogram__V1__ListInboxRequest *request = (const void *)work->call->request;
     struct listing *listing = work->progress;
     struct item_rows rows = {.chat = work->dispatch->chat};
-    struct reach_lister lister;
+    struct channel_lister lister;
     struct chat_reader reader;
-    reach_open_lister(work->dispatch, &work->call->caller, request->reader_id, &lister);
+    channel_lister_open(work->dispatch, &work->call->caller, request->reader_id, &lister);
     work->is_privileged = lister.is_privileged && lister.is_for_other;
     int rc =
         chat_find_reader(rows.chat, bytes_of_text(request->reader_id), lister.is_limited, &reader);
     rc = rc == 0 ? joined_walk_inbox(rows.chat, &lister, &reader, &listing->walk) : rc;
     const bool is_paused = rc == 0 && listing->walk.is_paused;
     rc = rc == 0 && !is_paused ? load_rows(listing, &rows) : rc;
-    reach_close_lister(&lister);
+    channel_lister_close(&lister);
     if (is_paused && clock_monotonic_ns(clock_system()) < work->request.deadline_ns) {
         work_post(work, run_slice);
         return;
@@ -188,6 +188,6 @@ static void list_read(struct work *work)
 
 const struct method_row inbox_methods[] = {
     METHOD(LIST_INBOX, "ListInbox", AUTH_READ, METHOD_LISTS, list_prepare, work_finish_with_outcome,
-           list_read),
+           list_read, .action = CHANNEL_READ),
     {0},
 };

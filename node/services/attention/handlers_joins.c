@@ -61,9 +61,7 @@ static bool archive_prepare(struct work *work)
     const Raftogram__V1__ArchiveChannelRequest *request = (const void *)work->call->request;
     return attend_prepare(
         work, request->channel_id, "",
-        (struct command){.operation = ATTENTION_ARCHIVE,
-                         .setting = request->is_archived != 0,
-                         .is_creator_only = reach_needs_creator(work, request->channel_id)});
+        (struct command){.operation = ATTENTION_ARCHIVE, .setting = request->is_archived != 0});
 }
 
 static bool archive_event(const struct command *command, struct admin_event *out)
@@ -73,19 +71,21 @@ static bool archive_event(const struct command *command, struct admin_event *out
 }
 
 const struct method_row join_methods[] = {
-    METHOD(JOIN_CHANNEL, "JoinChannel", AUTH_READ, METHOD_WRITES, join_prepare,
-           channel_row_respond),
+    METHOD(JOIN_CHANNEL, "JoinChannel", AUTH_READ, METHOD_WRITES, join_prepare, channel_row_respond,
+           .action = CHANNEL_JOIN),
     METHOD(LEAVE_CHANNEL, "LeaveChannel", AUTH_READ, METHOD_WRITES | METHOD_NO_ALLOWANCE,
-           leave_prepare, channel_row_respond),
+           leave_prepare, channel_row_respond, .action = CHANNEL_LEAVE),
     METHOD(SET_CHANNEL_SETTINGS, "SetChannelSettings", AUTH_READ,
-           METHOD_WRITES | METHOD_NO_ALLOWANCE, settings_prepare, attend_respond_empty),
+           METHOD_WRITES | METHOD_NO_ALLOWANCE, settings_prepare, attend_respond_empty,
+           .action = CHANNEL_READ),
     METHOD(SET_CHANNEL_DEFAULT, "SetChannelDefault", AUTH_MANAGE, METHOD_WRITES | METHOD_AUDITED,
-           default_prepare, channel_row_respond),
+           default_prepare, channel_row_respond, .action = CHANNEL_SET_DEFAULT),
     METHOD(ARCHIVE_CHANNEL, "ArchiveChannel", AUTH_MANAGE | AUTH_CREATE,
-           METHOD_WRITES | METHOD_AUDITED | METHOD_FOR_CREATOR | METHOD_NO_ALLOWANCE,
-           archive_prepare, channel_row_respond, .event = archive_event,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, archive_prepare,
+           channel_row_respond, .event = archive_event,
            .forbidden = "only a public channel's creator, a private one's owner, or a holder of "
                         "manage may archive it; a default channel needs manage, and so does "
-                        "undoing what a holder of manage has archived"),
+                        "undoing what a holder of manage has archived",
+           .action = CHANNEL_ARCHIVE),
     {0},
 };

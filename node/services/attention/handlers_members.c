@@ -4,6 +4,7 @@
 #include "chat/attention/join_change.h"
 #include "chat/attention/joined_readers.h"
 #include "chat/messages/records.h"
+#include "dispatch/access/sender_claims.h"
 #include "dispatch/access/standing.h"
 #include "services/attention/attend.h"
 #include "services/attention/attention.h"
@@ -12,12 +13,6 @@
 #include <string.h>
 
 /* ---- changes. They depend on accounts, so the node catches up before it decides ---- */
-
-static bool has_right(const struct work *work, enum auth_right right, struct bytes channel_id)
-{
-    return work->call->caller.principal == NULL ||
-           access_is_granted(work->dispatch, &work->call->caller, right, channel_id);
-}
 
 static bool deny(struct work *work, struct bytes channel_id, const char *rule)
 {
@@ -56,7 +51,8 @@ static bool check_readers(struct work *work, const struct join_change *change)
         principal_drop(person);
     }
     auth_release(rules);
-    if (has_guests && (change->options & JOINS_BY_MANAGE) == 0) {
+    if (has_guests &&
+        !channel_access_allows_creator(work, change->channel_id, CHANNEL_ADD_GUESTS)) {
         return deny(work, change->channel_id,
                     "adding a guest to a public channel needs the permissions read and manage");
     }
@@ -68,7 +64,7 @@ static bool check_readers(struct work *work, const struct join_change *change)
 }
 
 /* False: the call has been ended. */
-static bool prepare_change(struct work *work, const struct join_change *change)
+static bool prepare_change(struct work *work, struct join_change *change)
 {
     struct channel_info channel;
     int rc = chat_find_channel(work->dispatch->chat, change->channel_id, &channel);
@@ -80,6 +76,7 @@ static bool prepare_change(struct work *work, const struct join_change *change)
         return false;
     }
     struct buf value = {0};
+    claims_write_joins(sender_claims_on(work, change->channel_id), change);
     join_change_encode(change, &value);
     struct command command = {.kind = COMMAND_CHANGE_JOINS, .value = buf_bytes(&value)};
     work_name_sender(work, &command);
@@ -97,13 +94,9 @@ static bool prepare_addition(struct work *work)
         .options = dispatch_has_accounts(work->dispatch) ? JOINS_OF_ACCOUNTS : 0,
         .channel_id = bytes_of_text(request->channel_id),
     };
-    if (!has_right(work, AUTH_SEND, change.channel_id)) {
+    if (!channel_access_allows_creator(work, change.channel_id, CHANNEL_ADD_MEMBERS)) {
         return deny(work, change.channel_id,
                     "adding people to a public channel needs the permission send");
-    }
-    if (has_right(work, AUTH_READ, change.channel_id) &&
-        has_right(work, AUTH_MANAGE, change.channel_id)) {
-        change.options |= JOINS_BY_MANAGE;
     }
     struct buf ids = {0};
     for (size_t i = 0; i < request->n_user_ids; i++) {
@@ -120,13 +113,11 @@ static bool prepare_removal(struct work *work)
 {
     const Raftogram__V1__RemoveChannelMemberRequest *request = (const void *)work->call->request;
     const struct bytes channel_id = bytes_of_text(request->channel_id);
-    const bool has_manage = has_right(work, AUTH_MANAGE, channel_id);
-    if (!has_manage && !has_right(work, AUTH_CREATE, channel_id)) {
+    if (!channel_access_allows_creator(work, channel_id, CHANNEL_REMOVE_MEMBERS)) {
         return deny(work, channel_id, work->call->method->row->forbidden);
     }
     return prepare_change(work, &(struct join_change){
                                     .operation = JOINS_REMOVE,
-                                    .options = has_manage ? 0 : JOINS_BY_CREATOR,
                                     .channel_id = channel_id,
                                     .user_ids = {request->user_id, strlen(request->user_id) + 1},
                                 });

@@ -61,7 +61,7 @@ static void list_read(struct work *work)
     const Raftogram__V1__ListPinsRequest *request = (const void *)work->call->request;
     struct chat *chat = work->dispatch->chat;
     struct channel_info channel;
-    if (!reach_work(work, request->channel_id, &channel)) {
+    if (!work_find_channel(work, request->channel_id, &channel)) {
         return;
     }
     struct pin_rows rows = {0};
@@ -88,7 +88,9 @@ static void list_read(struct work *work)
 }
 
 const struct method_row pin_methods[] = {
-    METHOD(SET_PINNED, "SetPinned", AUTH_SEND, METHOD_WRITES, set_prepare, attend_respond_empty),
-    METHOD(LIST_PINS, "ListPins", AUTH_READ, 0, list_prepare, work_finish_with_outcome, list_read),
+    METHOD(SET_PINNED, "SetPinned", AUTH_SEND, METHOD_WRITES, set_prepare, attend_respond_empty,
+           .action = CHANNEL_CURATE),
+    METHOD(LIST_PINS, "ListPins", AUTH_READ, 0, list_prepare, work_finish_with_outcome, list_read,
+           .action = CHANNEL_READ),
     {0},
 };

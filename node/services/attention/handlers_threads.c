@@ -18,7 +18,7 @@ static void read_thread_read(struct work *work)
     const Raftogram__V1__ReadThreadRequest *request = (const void *)work->call->request;
     struct channel_info channel;
     struct message_page *page = NULL;
-    if (!reach_work(work, request->channel_id, &channel)) {
+    if (!work_find_channel(work, request->channel_id, &channel)) {
         return;
     }
     int rc = chat_read_thread(work->dispatch->chat, &channel, request->root_sequence,
@@ -52,7 +52,7 @@ static void get_threads_read(struct work *work)
     const Raftogram__V1__GetThreadsRequest *request = (const void *)work->call->request;
     struct chat *chat = work->dispatch->chat;
     struct channel_info channel;
-    if (!reach_work(work, request->channel_id, &channel)) {
+    if (!work_find_channel(work, request->channel_id, &channel)) {
         return;
     }
     Raftogram__V1__Thread *list[PAGE_LIMIT_MAX];
@@ -95,10 +95,10 @@ static bool follow_prepare(struct work *work)
 
 const struct method_row thread_methods[] = {
     METHOD(READ_THREAD, "ReadThread", AUTH_READ, 0, read_thread_prepare, work_finish_with_outcome,
-           read_thread_read),
+           read_thread_read, .action = CHANNEL_READ),
     METHOD(GET_THREADS, "GetThreads", AUTH_READ, 0, get_threads_prepare, work_finish_with_outcome,
-           get_threads_read),
+           get_threads_read, .action = CHANNEL_READ),
     METHOD(FOLLOW_THREAD, "FollowThread", AUTH_READ, METHOD_WRITES, follow_prepare,
-           attend_respond_empty),
+           attend_respond_empty, .action = CHANNEL_READ),
     {0},
 };

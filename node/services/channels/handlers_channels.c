@@ -75,15 +75,11 @@ static bool update_channel_prepare(struct work *work)
     const Raftogram__V1__UpdateChannelRequest *request = (const void *)work->call->request;
     struct command command = {
         .kind = COMMAND_UPDATE_CHANNEL,
-        .is_creator_only = reach_needs_creator(work, request->channel_id),
         .channel_id = bytes_of_text(request->channel_id),
         .name = bytes_of_text(request->name),
         .has_retention = request->retention != NULL,
         .retention = channel_retention_of(request->retention),
     };
-    if (command.is_creator_only) {
-        work_name_sender(work, &command);
-    }
     return prepare(work, &command);
 }
 
@@ -189,13 +185,14 @@ struct channel_rows {
 };
 
 /* Adds as many rows as fit into a response. */
-static int add_rows(const struct work *work, struct channel_rows *rows, size_t count,
+static int add_rows(const struct work *work, const struct channel_viewer *viewer,
+                    struct channel_rows *rows, size_t count,
                     Raftogram__V1__ListChannelsResponse *response)
 {
     size_t bytes = 0;
     for (size_t i = 0; i < count; i++) {
         struct channel_row *row = &rows->rows[response->n_channels];
-        int rc = channel_row_load(work->dispatch->chat, &rows->infos[i], row);
+        int rc = channel_row_load(work->dispatch->chat, &rows->infos[i], viewer, row);
         if (rc == ERR_NOT_FOUND) {
             continue;
         }
@@ -208,7 +205,6 @@ static int add_rows(const struct work *work, struct channel_rows *rows, size_t c
             response->has_more = true;
             break;
         }
-        channel_row_show_caller(row, work);
         rows->list[response->n_channels++] = &row->channel;
     }
     return 0;
@@ -219,11 +215,11 @@ static int list_visible(struct work *work, struct bytes after, size_t limit,
                         struct channel_info *out, size_t *count, bool *has_more)
 {
     const Raftogram__V1__ListChannelsRequest *request = (const void *)work->call->request;
-    struct reach_lister lister;
+    struct channel_lister lister;
     struct chat_reader reader;
     int rc = 0;
-    reach_open_lister(work->dispatch, &work->call->caller,
-                      request->joined_only ? request->reader_id : NULL, &lister);
+    channel_lister_open(work->dispatch, &work->call->caller,
+                        request->joined_only ? request->reader_id : NULL, &lister);
     work->is_privileged = lister.is_privileged && (!request->joined_only || lister.is_for_other);
     if (request->joined_only) {
         lister.joined_reader = &reader;
@@ -231,10 +227,10 @@ static int list_visible(struct work *work, struct bytes after, size_t limit,
                               lister.is_limited, &reader);
     }
     if (rc == 0) {
-        rc = reach_list(work->dispatch->chat, &lister, after, bytes_of_text(request->prefix), limit,
-                        out, count, has_more);
+        rc = channel_lister_list(work->dispatch->chat, &lister, after,
+                                 bytes_of_text(request->prefix), limit, out, count, has_more);
     }
-    reach_close_lister(&lister);
+    channel_lister_close(&lister);
     return rc;
 }
 
@@ -245,7 +241,11 @@ static void respond_rows(struct work *work, int rc)
     Raftogram__V1__ListChannelsResponse response = RAFTOGRAM__V1__LIST_CHANNELS_RESPONSE__INIT;
     response.channels = rows->list;
     response.has_more = rows->has_more;
-    rc = rc == 0 ? add_rows(work, rows, rows->count, &response) : rc;
+    struct access_view view;
+    (void)access_open_view(work->dispatch, &work->call->caller, AUTH_READ, &view);
+    const struct channel_viewer viewer = {&view};
+    rc = rc == 0 ? add_rows(work, &viewer, rows, rows->count, &response) : rc;
+    access_close_view(&view);
     if (rc == 0) {
         dispatch_finish_work(work, &response.base);
     } else {
@@ -331,24 +331,27 @@ const struct method_row channel_methods[] = {
            .forbidden =
                "this channel id is not available: choose another"), /* said to outsiders too */
     METHOD(LIST_CHANNELS, "ListChannels", AUTH_READ, METHOD_LISTS, list_channels_prepare,
-           work_finish_with_outcome, list_channels_read),
+           work_finish_with_outcome, list_channels_read, .action = CHANNEL_SEE),
     METHOD(WATCH_CHANNELS, "WatchChannels", AUTH_READ,
            METHOD_STREAMS | METHOD_LISTS | METHOD_SUBSCRIBES, work_refuse_unary,
-           work_finish_with_outcome),
+           work_finish_with_outcome, .action = CHANNEL_READ),
     METHOD(UPDATE_CHANNEL, "UpdateChannel", AUTH_MANAGE | AUTH_CREATE,
-           METHOD_WRITES | METHOD_AUDITED | METHOD_FOR_CREATOR | METHOD_NO_ALLOWANCE,
-           update_channel_prepare, update_channel_applied,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, update_channel_prepare,
+           update_channel_applied,
            .forbidden =
                "only the owner, or a holder of conversations: [access], may update a private "
-               "channel; a public one needs manage, but its creator may rename it"),
+               "channel; a public one needs manage, but its creator may rename it",
+           .action = CHANNEL_RENAME),
     METHOD(PURGE_CHANNEL, "PurgeChannel", AUTH_MODERATE,
            METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, purge_channel_prepare,
-           purge_channel_applied, .event = purge_channel_event, .forbidden = owner_only),
+           purge_channel_applied, .event = purge_channel_event, .forbidden = owner_only,
+           .action = CHANNEL_PURGE),
     METHOD(DELETE_CHANNEL, "DeleteChannel", AUTH_MANAGE,
            METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, delete_channel_prepare,
            delete_channel_applied, .event = delete_channel_event,
            .forbidden =
                "only the owner, or a holder of conversations: [manage] or [access], may delete a "
-               "private channel; a direct channel has no owner"),
+               "private channel; a direct channel has no owner",
+           .action = CHANNEL_DELETE),
     {0},
 };

@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "base/unconst.h"
 #include "chat/accounts/account_queries.h"
-#include "dispatch/access/claims.h"
 #include "dispatch/handler.h"
 #include "dispatch/subscriptions/channel_rows.h"
 #include "services/attention/attention.h"
@@ -342,9 +341,6 @@ static bool prepare_change(struct work *work, enum command_kind kind, const char
         .author_id = bytes_of_text(kind == COMMAND_REMOVE_MEMBER ? subject_of(work) : ""),
         .payload = bytes_of_text(payload),
     };
-    if (kind == COMMAND_SET_TOPIC) {
-        claims_state(work, &command);
-    }
     return work_refuse_command(work, &command) && work_prepare_command(work, &command);
 }
 
@@ -435,7 +431,7 @@ static void list_members_read(struct work *work)
     const Raftogram__V1__ListChannelMembersRequest *request = (const void *)work->call->request;
     struct chat *chat = work->dispatch->chat;
     struct channel_info channel;
-    if (!reach_work(work, request->channel_id, &channel)) {
+    if (!work_find_channel(work, request->channel_id, &channel)) {
         return;
     }
     if (!channel_is_private(&channel)) {
@@ -478,27 +474,30 @@ const struct method_row private_methods[] = {
     METHOD(OPEN_DIRECT, "OpenDirect", AUTH_PRIVATE_CREATE, METHOD_WRITES | METHOD_FOR_APPS,
            open_direct_prepare, open_direct_applied),
     METHOD(ADD_CHANNEL_MEMBERS, "AddChannelMembers", AUTH_READ | AUTH_SEND,
-           METHOD_NO_GUESTS | METHOD_WRITES | METHOD_AUDITED, add_members_prepare, respond_channel,
+           METHOD_WRITES | METHOD_AUDITED, add_members_prepare, respond_channel,
            .forbidden =
                "the permission conversations: [manage] does not allow joining a private channel: "
                "ask a member to add you",
-           .request_size = DISPATCH_REQUEST_LARGE),
+           .request_size = DISPATCH_REQUEST_LARGE, .action = CHANNEL_ADD_MEMBERS),
     METHOD(REMOVE_CHANNEL_MEMBER, "RemoveChannelMember", AUTH_READ | AUTH_MANAGE | AUTH_CREATE,
            METHOD_WRITES | METHOD_NAMES_OTHERS | METHOD_AUDITED | METHOD_NO_ALLOWANCE,
            remove_member_prepare, remove_member_applied,
            .forbidden =
                "only the owner, or a holder of conversations: [manage] or [access], may remove "
                "another member; in a public channel, a holder of manage may, or its creator "
-               "unless it is a default"),
+               "unless it is a default",
+           .action = CHANNEL_REMOVE_SELF),
     METHOD(SET_CHANNEL_OWNER, "SetChannelOwner", AUTH_READ,
            METHOD_WRITES | METHOD_NAMES_OTHERS | METHOD_AUDITED | METHOD_NO_ALLOWANCE,
            set_owner_prepare, respond_channel,
            .forbidden =
                "only the owner, or a holder of conversations: [manage] or [access], may change "
                "the owner; while the owner is disabled, so may the enabled member of longest "
-               "standing"),
-    METHOD(SET_TOPIC, "SetTopic", AUTH_SEND, METHOD_WRITES, set_topic_prepare, respond_channel),
-    METHOD(LIST_CHANNEL_MEMBERS, "ListChannelMembers", AUTH_READ, METHOD_FOR_MANAGERS,
-           list_members_prepare, .applied = work_finish_with_outcome, list_members_read),
+               "standing",
+           .action = CHANNEL_SET_OWNER),
+    METHOD(SET_TOPIC, "SetTopic", AUTH_SEND, METHOD_WRITES, set_topic_prepare, respond_channel,
+           .action = CHANNEL_CURATE),
+    METHOD(LIST_CHANNEL_MEMBERS, "ListChannelMembers", AUTH_READ, 0, list_members_prepare,
+           .applied = work_finish_with_outcome, list_members_read, .action = CHANNEL_SEE),
     {0},
 };

@@ -181,9 +181,9 @@ static int check_reader(struct work *work, const struct file *file)
     struct command sender = {.kind = COMMAND_FILE};
     int rc = ERR_NOT_FOUND;
     work_name_sender(work, &sender);
-    struct reach_lister lister;
-    reach_open_lister(dispatch, caller, caller->principal ? caller->principal->subject : NULL,
-                      &lister);
+    struct channel_lister lister;
+    channel_lister_open(dispatch, caller, caller->principal ? caller->principal->subject : NULL,
+                        &lister);
     if (file->state == FILE_ATTACHED) {
         rc = moved_find_listed(dispatch->chat, &lister, file->channel_id, &channel);
         work->is_privileged = rc == 0 && channel_is_private(&channel) && !channel.is_member;
@@ -195,7 +195,7 @@ static int check_reader(struct work *work, const struct file *file)
                  ? moved_find_own(dispatch->chat, &lister, file->channel_id, &channel)
                  : rc;
     }
-    reach_close_lister(&lister);
+    channel_lister_close(&lister);
     if (rc != 0 || file_is_unbound(file)) {
         return rc;
     }
@@ -307,11 +307,13 @@ const struct method_row file_methods[] = {
            METHOD_WRITES | METHOD_STREAMS_BOTH | METHOD_CHANNEL_OPTIONAL | METHOD_NO_ALLOWANCE,
            upload_prepare, upload_applied, .request_size = DISPATCH_REQUEST_FILE,
            .http_hint =
-               "only gRPC serves this method: over HTTP, use POST /v1/files?channel=ID&name=NAME"),
+               "only gRPC serves this method: over HTTP, use POST /v1/files?channel=ID&name=NAME",
+           .action = CHANNEL_WRITE),
     METHOD(DISCARD_UPLOAD, "DiscardUpload", AUTH_SEND, METHOD_WRITES | METHOD_NO_ALLOWANCE,
-           discard_prepare, discard_applied),
+           discard_prepare, discard_applied, .action = CHANNEL_WRITE),
     METHOD(DOWNLOAD_FILE, "DownloadFile", AUTH_READ, METHOD_STREAMS | METHOD_LISTS,
            download_prepare, work_finish_with_outcome, download_read,
-           .http_hint = "only gRPC serves this method: over HTTP, use GET /v1/files/FILE_ID"),
+           .http_hint = "only gRPC serves this method: over HTTP, use GET /v1/files/FILE_ID",
+           .action = CHANNEL_READ),
     {0},
 };

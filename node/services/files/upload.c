@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "base/random.h"
+#include "dispatch/access/sender_claims.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -36,9 +37,8 @@ static const char *find_invalid_field(const struct dispatch_upload_head *head)
 
 bool upload_may_be_unbound(struct dispatch *dispatch, struct principal *caller)
 {
-    const struct command to_private_channel = {.reach = REACH_NOT_PUBLIC};
     return dispatch_offers(dispatch, caller, dispatch_method(DISPATCH_UPLOAD_FILE)) ||
-           !reach_is_stranger(dispatch, caller, &to_private_channel);
+           !sender_has_no_channel(dispatch, caller, (struct claims){.is_not_public = true});
 }
 
 bool dispatch_upload_check(const struct dispatch *dispatch, const struct dispatch_upload_head *head,

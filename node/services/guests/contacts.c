@@ -35,8 +35,8 @@ static int next_channel(const struct work *work, struct contact_cursor *cursor,
         if (rc != 0) {
             return rc;
         }
-        rc = chat_find_private(chat, bytes_of_text(cursor->private_id), caller->standing.key, out);
-        rc = rc == 0 && !out->is_member ? ERR_NOT_FOUND : rc;
+        rc = channel_access_find_own(chat, bytes_of_text(cursor->private_id), caller->standing.key,
+                                     out);
     }
     *is_live = rc == 0;
     return rc == ERR_NOT_FOUND ? 0 : rc;

@@ -1,17 +1,17 @@
 /* The leader's checks of the commands of `hooks`, and the statuses of their refusals. */
-#include "chat/hooks/hook.h"
-#include "dispatch/command_rows.h"
+#include "dispatch/access/sender_claims.h"
+#include "services/hooks/hook_access.h"
 
 /* An adoption needs what creating the hook would, and that depends on its kind. */
-static bool lacks_right_to_adopt(const struct trial *trial, const struct command *command,
-                                 const struct hook_change *change)
+static enum node_outcome check_adoption(const struct trial *trial, const struct command *command,
+                                        const struct hook_change *change)
 {
+    struct claims claims = claims_read(command);
     struct hook hook;
-    return (command->reach & REACH_NOT_PUBLIC) == 0 &&
-           RECORD_DECODE(hook_record, change->data, &hook) == 0 &&
-           auth_authorize(trial->rules, trial->principal,
-                          hook.kind == HOOK_INCOMING ? AUTH_SEND : AUTH_READ,
-                          command->channel_id) == AUTH_FORBIDDEN;
+    if (RECORD_DECODE(hook_record, change->data, &hook) == 0) {
+        claims.grants |= channel_action_grants(hook_action_of(hook.kind));
+    }
+    return trial_check_claims(trial, command->channel_id, claims);
 }
 
 static enum node_outcome check(const struct trial *trial, const struct command *command)
@@ -21,8 +21,8 @@ static enum node_outcome check(const struct trial *trial, const struct command *
         if (change.operation == HOOK_DELETE && trial_has_rights(trial, AUTH_USERS)) {
             return NODE_OK;
         }
-        if (change.operation == HOOK_ADOPT && lacks_right_to_adopt(trial, command, &change)) {
-            return NODE_FORBIDDEN;
+        if (change.operation == HOOK_ADOPT) {
+            return check_adoption(trial, command, &change);
         }
     }
     return trial_check_target(trial, command);

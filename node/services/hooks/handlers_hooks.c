@@ -25,21 +25,6 @@ struct creation {
 
 /* ---- channels ---- */
 
-/* Finds the channel of a request that has passed access_allow(). Errors: hook_reach_channel(). */
-static int find_channel(struct work *work, const char *channel_id, uint32_t further_right,
-                        struct channel_info *out)
-{
-    struct principal *caller = work->call->caller.principal;
-    struct bytes id = bytes_of_text(channel_id);
-    struct private_id memory;
-    int rc = ERR_NOT_FOUND;
-    if (conversation_may_be_private(id)) {
-        rc = hook_reach_channel(work->dispatch, caller, conversation_mark_id(id, &memory), 0, out);
-    }
-    return rc == ERR_NOT_FOUND ? hook_reach_channel(work->dispatch, caller, id, further_right, out)
-                               : rc;
-}
-
 static bool is_admin(struct work *work)
 {
     return access_is_granted(work->dispatch, &work->call->caller, AUTH_USERS, (struct bytes){0});
@@ -147,7 +132,8 @@ static bool check_url(struct work *work, const char *url, char origin[OUTBOUND_O
 static bool reach_for_creation(struct work *work, const char *channel_id, enum hook_kind kind,
                                struct channel_info *out)
 {
-    int rc = find_channel(work, channel_id, hook_further_right(kind), out);
+    int rc = channel_access_find_named(work->dispatch, &work->call->caller,
+                                       bytes_of_text(channel_id), hook_action_of(kind), out);
     if (rc != 0 && !hook_call_look_again(work, rc)) {
         refuse(work, rc, channel_id);
     }
@@ -267,12 +253,12 @@ static int find_named(struct work *work, const char *hook_id, uint8_t id[HOOK_ID
                : ERR_NOT_FOUND;
 }
 
-/* As hook_reach_channel(), which judges a public channel by its id before it looks for it. */
-static int reach_named(struct work *work, const struct hook *hook, uint32_t further_right,
+/* As channel_access_find(), which judges a public channel by its id before it looks for it. */
+static int reach_named(struct work *work, const struct hook *hook, enum channel_action action,
                        struct channel_info *out)
 {
-    const int rc = hook_reach_channel(work->dispatch, work->call->caller.principal,
-                                      hook->channel_id, further_right, out);
+    const int rc =
+        channel_access_find(work->dispatch, &work->call->caller, hook->channel_id, action, out);
     return rc == ERR_ACCESS &&
                    chat_find_channel(work->dispatch->chat, hook->channel_id, out) == ERR_NOT_FOUND
                ? ERR_NOT_FOUND
@@ -310,7 +296,7 @@ static void delete_start(struct work *work)
     struct channel_info channel;
     int rc = find_named(work, request->hook_id, id, &memory, &hook);
     if (rc == 0) {
-        rc = reach_named(work, &hook, 0, &channel);
+        rc = reach_named(work, &hook, CHANNEL_MANAGE_HOOKS, &channel);
         /* Not as a member, so the command reaches a private channel as `access` does. */
         if ((rc == ERR_ACCESS || rc == ERR_NOT_FOUND) && is_admin(work)) {
             rc = chat_find_kept_channel(work->dispatch->chat, hook.channel_id, &channel);
@@ -372,7 +358,7 @@ static void adopt_submit(struct work *work)
     struct principal *creator = NULL;
     int rc = find_named(work, request->hook_id, id, &memory, &hook);
     if (rc == 0) {
-        rc = reach_named(work, &hook, hook_further_right(hook.kind), &channel);
+        rc = reach_named(work, &hook, hook_action_of(hook.kind), &channel);
     }
     int state = rc == 0 ? hook_check(work->dispatch, &hook, &as_creator, &creator) : rc;
     principal_drop(creator);
@@ -482,8 +468,8 @@ static int fill_row(struct work *work, const Raftogram__V1__ListHooksRequest *re
                                               : RAFTOGRAM__V1__HOOK_FORMAT__JSON;
     int reach = request->channel_id[0] != '\0'
                     ? 0
-                    : hook_reach_channel(dispatch, work->call->caller.principal, hook.channel_id, 0,
-                                         &channel);
+                    : channel_access_find(dispatch, &work->call->caller, hook.channel_id,
+                                          CHANNEL_MANAGE_HOOKS, &channel);
     bool is_outsider = reach != 0 && conversation_is_marked(hook.channel_id);
     if (!is_outsider && reach != ERR_NOT_FOUND) {
         message->channel_id = COPY_TEXT(row->channel_id, conversation_plain_id(hook.channel_id));
@@ -550,7 +536,9 @@ static void list_by_channel(struct work *work, const struct hook_query *query)
 {
     struct channel_info channel;
     struct buf ids = {0};
-    int rc = find_channel(work, query->request.channel_id, 0, &channel);
+    int rc = channel_access_find_named(work->dispatch, &work->call->caller,
+                                       bytes_of_text(query->request.channel_id),
+                                       CHANNEL_MANAGE_HOOKS, &channel);
     if (rc == 0) {
         work->is_privileged |= channel_is_private(&channel) && !channel.is_member;
         rc = chat_list_hooks(work->dispatch->chat, &channel, &ids);
@@ -675,15 +663,15 @@ static void list_read(struct work *work)
 
 const struct method_row hook_methods[] = {
     METHOD(CREATE_INCOMING_HOOK, "CreateIncomingHook", AUTH_MANAGE, METHOD_WRITES | METHOD_AUDITED,
-           incoming_prepare, incoming_applied, .leader_right = AUTH_SEND),
+           incoming_prepare, incoming_applied, .action = CHANNEL_POST_BY_HOOK),
     METHOD(CREATE_OUTGOING_HOOK, "CreateOutgoingHook", AUTH_MANAGE, METHOD_WRITES | METHOD_AUDITED,
-           outgoing_prepare, outgoing_applied, .leader_right = AUTH_READ),
+           outgoing_prepare, outgoing_applied, .action = CHANNEL_READ_BY_HOOK),
     METHOD(LIST_HOOKS, "ListHooks", AUTH_MANAGE, METHOD_CHANNEL_OPTIONAL, list_prepare,
-           work_finish_with_outcome, list_read),
+           work_finish_with_outcome, list_read, .action = CHANNEL_MANAGE_HOOKS),
     METHOD(DELETE_HOOK, "DeleteHook", AUTH_MANAGE,
            METHOD_WRITES | METHOD_LISTS | METHOD_AUDITED | METHOD_NO_ALLOWANCE, delete_prepare,
-           delete_applied),
+           delete_applied, .action = CHANNEL_DELETE_HOOK),
     METHOD(ADOPT_HOOK, "AdoptHook", AUTH_MANAGE, METHOD_WRITES | METHOD_LISTS | METHOD_AUDITED,
-           adopt_prepare, adopt_applied),
+           adopt_prepare, adopt_applied, .action = CHANNEL_MANAGE_HOOKS),
     {0},
 };

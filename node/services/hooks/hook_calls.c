@@ -2,6 +2,7 @@
 #include "services/hooks/hook_calls.h"
 
 #include "base/errors.h"
+#include "dispatch/access/sender_claims.h"
 
 static void start_again(struct catch_up *catch_up, const struct dispatch_status *status)
 {
@@ -46,11 +47,7 @@ static void submit(struct work *work, const struct hook_change *change,
     command->value = buf_bytes(&value);
     command->channel_id = bytes_of_text(channel_plain_id(channel));
     command->minds_leavers = change->operation == HOOK_ADOPT;
-    if (channel_is_private(channel)) {
-        work->is_privileged |= !channel->is_member;
-        command->reach = REACH_PRIVATE | REACH_NOT_PUBLIC | (channel->is_member ? 0 : REACH_ACCESS);
-    }
-    work_name_sender(work, command);
+    sender_claims_write_found(work, channel, command);
     command_encode(command, &work->command);
     work->command.failed |= buf_failed(&value);
     buf_finish(&value);

@@ -9,7 +9,7 @@
 /* For a look-up in work->start that has failed: this node may lag. Runs start() again when it has
  * caught up. False: that was done before, and the result stands. */
 bool hook_call_look_again(struct work *work, int error);
-/* Submits the change, by the call's principal, for a channel that hook_reach_channel() has found.
+/* Submits the change, by the call's principal, for a channel that channel_access_find() has found.
  */
 void hook_call_submit(struct work *work, const struct hook_change *change,
                       const struct channel_info *channel, struct bytes payload);

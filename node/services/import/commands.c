@@ -1,11 +1,10 @@
 /* The leader's checks of the commands of `import`, and the statuses of their refusals. */
-#include "dispatch/command_rows.h"
+#include "dispatch/access/sender_claims.h"
 #include "services/import/import.h"
 
 enum node_outcome import_check_command(const struct trial *trial, const struct command *command)
 {
-    const uint32_t needed =
-        AUTH_USERS | ((command->reach & REACH_MANAGE) != 0 ? AUTH_PRIVATE_MANAGE : 0u);
+    const uint32_t needed = AUTH_USERS | claims_read(command).grants;
     return auth_accounts_of(trial->rules)->is_enabled && trial_has_rights(trial, needed)
                ? NODE_OK
                : NODE_FORBIDDEN;

@@ -3,6 +3,7 @@
 #include "base/hex.h"
 #include "base/random.h"
 #include "base/unconst.h"
+#include "chat/channels/claims.h"
 #include "chat/files/file_queries.h"
 #include "chat/import/import_queries.h"
 #include "dispatch/handler.h"
@@ -91,15 +92,14 @@ static bool prepare_command(struct work *work, struct bytes value)
     random_bytes(random, sizeof(random));
     hex_write(random, sizeof(random), id + strlen(PRIVATE_ID_PREFIX));
     const bool is_public = (unsigned)request->kind == IMPORT_PUBLIC;
-    const bool is_manager =
-        access_is_granted(work->dispatch, caller, AUTH_PRIVATE_MANAGE, (struct bytes){0});
+    const bool is_manager = channel_access_manages_private(work);
     struct command command = {
         .kind = COMMAND_IMPORT_CHANNEL,
         .channel_id = bytes_of_text(is_public ? request->channel_id : id),
         .name = bytes_of_text(name_of(request)),
         .author_id = bytes_of_text(caller->principal != NULL ? caller->principal->subject : ""),
         .value = value,
-        .reach = is_manager ? REACH_PRIVATE | REACH_MANAGE : 0,
+        .reach = is_manager ? (uint8_t)claims_pack(CLAIMS_OF_MANAGER) : 0,
         .has_retention = true,
         .retention = node_default_retention(work->dispatch->node),
     };

@@ -6,7 +6,7 @@
 #include "chat/attention/joined_readers.h"
 #include "chat/make_private/move.h"
 #include "chat/messages/records.h"
-#include "dispatch/access/claims.h"
+#include "dispatch/access/sender_claims.h"
 #include "dispatch/access/standing.h"
 #include "dispatch/subscriptions/channel_rows.h"
 
@@ -18,6 +18,7 @@ struct moving {
     struct move_change change;
     struct buf member_ids;
     struct joined_readers joined;
+    struct claims claims;
 };
 
 static void destroy_moving(void *kept)
@@ -55,6 +56,7 @@ static void submit(struct work *work)
         account_list_add(&roles, bytes_of_text(caller->roles[i]));
     }
     change.options |= caller->standing.has_account ? MOVE_CALLER_HAS_ACCOUNT : 0;
+    change.claims = claims_pack(moving->claims);
     change.private_id = bytes_of_text(id);
     change.member_ids = buf_bytes(&moving->member_ids);
     change.roles = buf_bytes(&roles);
@@ -213,7 +215,7 @@ static void choose_joined(struct work *work)
     struct moving *moving = work->kept;
     struct move_change *change = &moving->change;
     struct channel_info channel;
-    const int rc = (change->claims & REACH_NOT_PUBLIC) == 0
+    const int rc = !moving->claims.is_not_public
                        ? chat_find_channel(work->dispatch->chat, change->channel_id, &channel)
                        : ERR_NOT_FOUND;
     if (rc == 0) {
@@ -222,7 +224,7 @@ static void choose_joined(struct work *work)
         moving->joined =
             (struct joined_readers){.life = change->life, .limit = MOVE_MEMBERS_MAX + 2};
         work_post(work, load_joined);
-    } else if (rc == ERR_NOT_FOUND && (change->claims & REACH_PRIVATE) != 0) {
+    } else if (rc == ERR_NOT_FOUND && moving->claims.may_be_private) {
         /* Apply says what the caller may know of a private channel, and moves none. */
         change->life = UINT64_MAX;
         submit(work);
@@ -239,7 +241,7 @@ static void choose_named(struct work *work)
     const Raftogram__V1__MakeChannelPrivateRequest *request = (const void *)work->call->request;
     struct moving *moving = work->kept;
     const bool needs_accounts = dispatch_has_accounts(work->dispatch);
-    const bool may_be_private = (moving->change.claims & REACH_PRIVATE) != 0;
+    const bool may_be_private = moving->claims.may_be_private;
     for (size_t i = 0; i < request->n_member_ids; i++) {
         const struct bytes id = bytes_of_text(request->member_ids[i]);
         struct buf memory = {0};
@@ -265,14 +267,15 @@ static void choose_named(struct work *work)
 /* ---- the call ---- */
 
 /* Nobody gains a channel's history by making it private. False: the call has been ended. */
-static bool check_read(struct work *work, struct move_change *change)
+static bool check_read(struct work *work, struct moving *moving)
 {
+    const struct move_change *change = &moving->change;
     struct dispatch_call *call = work->call;
-    if (access_is_granted(work->dispatch, &call->caller, AUTH_READ, change->channel_id)) {
+    if (channel_access_allows_creator(work, change->channel_id, CHANNEL_MAKE_PRIVATE)) {
         return true;
     }
-    if ((change->claims & REACH_PRIVATE) != 0) {
-        change->claims |= REACH_NOT_PUBLIC;
+    if (moving->claims.may_be_private) {
+        moving->claims.is_not_public = true;
         return true;
     }
     dispatch_status_set(&call->status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
@@ -288,7 +291,6 @@ static void on_caught_up(struct catch_up *catch_up, const struct dispatch_status
     struct work *work = CONTAINER_OF(catch_up, struct work, catch_up);
     const Raftogram__V1__MakeChannelPrivateRequest *request = (const void *)work->call->request;
     struct moving *moving = work->kept;
-    struct command unused = {.kind = COMMAND_MAKE_PRIVATE};
     if (status->code != DISPATCH_OK) {
         work->call->status = *status;
         dispatch_finish_work(work, NULL);
@@ -296,9 +298,9 @@ static void on_caught_up(struct catch_up *catch_up, const struct dispatch_status
     }
     moving->change.operation = MOVE_CHANNEL;
     moving->change.channel_id = bytes_of_text(request->channel_id);
-    moving->change.claims = claims_prepare(work, moving->change.channel_id, &unused);
+    moving->claims = sender_claims_on(work, moving->change.channel_id);
     account_list_add(&moving->member_ids, bytes_of_text(work->call->caller.principal->subject));
-    if (check_read(work, &moving->change)) {
+    if (check_read(work, moving)) {
         (request->n_member_ids > 0 ? choose_named : choose_joined)(work);
     }
 }
@@ -359,10 +361,11 @@ static bool find_event(const struct command *command, struct admin_event *out)
 
 const struct method_row make_private_methods[] = {
     METHOD(MAKE_CHANNEL_PRIVATE, "MakeChannelPrivate", AUTH_MANAGE | AUTH_CREATE,
-           METHOD_WRITES | METHOD_AUDITED | METHOD_NO_GUESTS, prepare, respond,
+           METHOD_WRITES | METHOD_AUDITED, prepare, respond,
            .forbidden =
                "only a holder of manage may make a public channel private, or its creator "
                "unless it is a default, or such a holder has archived it or set its policy",
-           .event = find_event, .request_size = DISPATCH_REQUEST_LARGE),
+           .event = find_event, .request_size = DISPATCH_REQUEST_LARGE,
+           .action = CHANNEL_MAKE_PRIVATE),
     {0},
 };

@@ -1,6 +1,6 @@
 /* The service `make_private`: its method, the leader's check of its command, and its refusals. */
 #include "chat/make_private/move.h"
-#include "dispatch/access/claims.h"
+#include "dispatch/access/sender_claims.h"
 #include "services/make_private/make_private.h"
 
 extern const struct method_row make_private_methods[];
@@ -31,12 +31,9 @@ static enum node_outcome check(const struct trial *trial, const struct command *
         !trial_has_rights(trial, AUTH_PRIVATE_CREATE)) {
         return NODE_FORBIDDEN;
     }
-    const enum node_outcome outcome = trial_check_claims(trial, change.channel_id, change.claims);
-    return outcome == NODE_OK && (change.claims & REACH_NOT_PUBLIC) == 0 &&
-                   auth_authorize(trial->rules, trial->principal, AUTH_READ, change.channel_id) !=
-                       AUTH_ALLOWED
-               ? NODE_FORBIDDEN
-               : outcome;
+    struct claims claims = claims_unpack(change.claims);
+    claims.grants |= channel_action_grants(CHANNEL_MAKE_PRIVATE);
+    return trial_check_claims(trial, change.channel_id, claims);
 }
 
 static const struct command_rule rules[] = {{COMMAND_MAKE_PRIVATE, .check = check}, {0}};

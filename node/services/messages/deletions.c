@@ -2,24 +2,9 @@
 #include "services/messages/deletions.h"
 
 #include "base/random.h"
-#include "chat/channels/conversation_queries.h"
 #include "chat/messages/content.h"
 
 #define SAMPLED_ONE_IN 64 /* reading all edits would take as long as erasing them */
-
-static bool find_channel(const struct work *work, const char *channel_id, struct channel_info *out)
-{
-    const struct dispatch_caller *caller = &work->call->caller;
-    const struct bytes id = bytes_of_text(channel_id);
-    struct chat *chat = work->dispatch->chat;
-    if (caller->principal == NULL) {
-        return chat_find_channel(chat, id, out) == 0;
-    }
-    return (chat_find_private(chat, id, caller->principal->standing.key, out) == 0 &&
-            out->is_member) ||
-           (access_is_granted(work->dispatch, caller, AUTH_SEND, id) &&
-            chat_find_channel(chat, id, out) == 0);
-}
 
 /* Returns their sequences. `*channel` is set if there are any. An error is left for apply to meet.
  */
@@ -29,7 +14,9 @@ static struct buf list_edits(const struct work *work,
 {
     struct buf edits = {0};
     if (message->kind == RAFTOGRAM__V1__MESSAGE_KIND__DELETE &&
-        find_channel(work, message->channel_id, channel)) {
+        channel_access_find_named(work->dispatch, &work->call->caller,
+                                  bytes_of_text(message->channel_id), CHANNEL_WRITE,
+                                  channel) == 0) {
         const struct channel_key key = channel_key_of(channel);
         (void)content_list_edits(work->dispatch->chat, &key, message->target_sequence, &edits);
     }

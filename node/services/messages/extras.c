@@ -3,23 +3,18 @@
 #include "services/messages/extras.h"
 
 #include "base/errors.h"
+#include "dispatch/access/sender_claims.h"
 
 #include <string.h>
-
-static uint8_t reach_of(const struct auth_rules *rules, const struct principal *bot,
-                        struct bytes channel_id)
-{
-    const bool may_read = auth_authorize(rules, bot, AUTH_READ, channel_id) == AUTH_ALLOWED;
-    const bool has_access = (auth_cluster_rights(rules, bot) & AUTH_PRIVATE_ACCESS) != 0;
-    return REACH_PRIVATE | (may_read ? 0 : REACH_NOT_PUBLIC) | (has_access ? REACH_ACCESS : 0);
-}
 
 static uint8_t find_reach(const struct work *work, struct bytes channel_id)
 {
     struct access_view view;
     (void)access_open_view(work->dispatch, &work->call->caller, AUTH_READ, &view);
     const uint8_t reach =
-        view.principal != NULL ? reach_of(view.rules, view.principal, channel_id) : 0;
+        view.principal != NULL
+            ? (uint8_t)claims_pack(sender_claims_to_read(view.rules, view.principal, channel_id))
+            : 0;
     access_close_view(&view);
     return reach;
 }
@@ -70,8 +65,9 @@ bool extras_are_allowed(const struct trial *trial, const struct command *message
     if (extras.about_channel_id == NULL || message->about_reach == 0) {
         return true;
     }
-    const unsigned granted =
-        reach_of(trial->rules, trial->principal, bytes_of_text(extras.about_channel_id));
-    /* One of the bits takes a permission away, and the others give one. */
-    return ((message->about_reach ^ REACH_NOT_PUBLIC) & ~(granted ^ REACH_NOT_PUBLIC)) == 0;
+    const struct claims stated = claims_unpack(message->about_reach);
+    const struct claims granted = sender_claims_to_read(trial->rules, trial->principal,
+                                                        bytes_of_text(extras.about_channel_id));
+    return (stated.grants & ~granted.grants) == 0 &&
+           (stated.is_not_public || !granted.is_not_public);
 }

@@ -4,8 +4,7 @@
 #include "base/hex.h"
 #include "chat/files/file.h"
 #include "chat/messages/history.h"
-#include "chat/policy/policy.h"
-#include "dispatch/access/claims.h"
+#include "dispatch/access/sender_claims.h"
 #include "dispatch/handler.h"
 #include "services/attention/attention.h"
 #include "services/messages/deletions.h"
@@ -15,15 +14,6 @@
 #include <string.h>
 
 /* ---- SendMessage ---- */
-
-/* Whether the caller may change this message whoever has written it. */
-static bool is_moderator(const struct work *work, const Raftogram__V1__SendMessageRequest *request)
-{
-    bool is_change = request->kind == RAFTOGRAM__V1__MESSAGE_KIND__EDIT ||
-                     request->kind == RAFTOGRAM__V1__MESSAGE_KIND__DELETE;
-    return is_change && access_is_granted(work->dispatch, &work->call->caller, AUTH_MODERATE,
-                                          bytes_of_text(request->channel_id));
-}
 
 static bool has_reaction_share(const struct work *work,
                                const Raftogram__V1__SendMessageRequest *request)
@@ -58,7 +48,6 @@ static struct command command_of_message(const struct work *work,
         .payload = {request->payload.data, request->payload.len},
         .message_kind = kind > UINT8_MAX ? UINT8_MAX : (uint8_t)kind,
         .target_sequence = request->target_sequence,
-        .is_moderator = is_moderator(work, request),
         .is_id_of_author = access_is_on(work->dispatch),
         .thread = !request->in_thread        ? THREAD_NONE
                   : request->also_in_channel ? THREAD_AND_CHANNEL
@@ -82,9 +71,6 @@ static bool complete_message(struct work *work, const Raftogram__V1__SendMessage
     if ((extras_are_given(request) && !extras_prepare(work, request, extras, command)) ||
         !work_refuse_command(work, command)) {
         return false;
-    }
-    if (policy_is_post(command) || command->message_kind == MESSAGE_EDIT) {
-        claims_state(work, command);
     }
     if (request->n_file_ids == 0) {
         return true;
@@ -213,15 +199,17 @@ static bool send_messages_prepare(struct work *work)
     }
     work->request.may_repeat = true;
     struct buf extras = {0};
+    struct access_view view = {0};
     for (size_t i = 0; i < request->n_messages; i++) {
         struct command message = command_of_message(work, request->messages[i]);
         work->item = (uint32_t)i;
         struct file_ids ids;
         if (!complete_message(work, request->messages[i], &ids, &extras, &message)) {
+            access_close_view(&view);
             buf_finish(&extras);
             return false;
         }
-        reach_prepare(work, &message);
+        sender_claims_write(work, &view, &message);
         guard = message.reach != 0 || message.claims != 0 || message.file_ids.size > 0 ||
                         message.extras.size > 0
                     ? message.guard
@@ -229,6 +217,7 @@ static bool send_messages_prepare(struct work *work)
         command_batch_add(&batch, &message);
         work->request.may_repeat &= message.client_message_id.size > 0;
     }
+    access_close_view(&view);
     buf_finish(&extras);
     command_batch_end(&batch, &guard);
     work->has_item = false;
@@ -359,7 +348,7 @@ static void read_history_read(struct work *work)
     struct channel_info channel;
     int rc = ERR_TRIMMED;
     for (int i = 0; i < TRIES_MAX && rc == ERR_TRIMMED; i++) {
-        if (!reach_work(work, request->channel_id, &channel)) {
+        if (!work_find_channel(work, request->channel_id, &channel)) {
             return;
         }
         if (request->after_sequence != 0 && request->after_sequence < channel.first_sequence - 1) {
@@ -431,16 +420,17 @@ static bool read_history_prepare(struct work *work)
 
 const struct method_row messenger_methods[] = {
     METHOD(SEND_MESSAGE, "SendMessage", AUTH_SEND, METHOD_WRITES, send_message_prepare,
-           send_message_applied),
+           send_message_applied, .action = CHANNEL_WRITE),
     METHOD(SEND_MESSAGES, "SendMessages", AUTH_SEND, METHOD_WRITES, send_messages_prepare,
-           send_messages_applied, .request_size = DISPATCH_REQUEST_BATCH),
+           send_messages_applied, .request_size = DISPATCH_REQUEST_BATCH, .action = CHANNEL_WRITE),
     /* One frame; publish.c submits it. */
     METHOD(PUBLISH, "Publish", AUTH_SEND, METHOD_WRITES | METHOD_STREAMS_BOTH,
-           send_messages_prepare, send_messages_applied, .request_size = DISPATCH_REQUEST_BATCH),
+           send_messages_prepare, send_messages_applied, .request_size = DISPATCH_REQUEST_BATCH,
+           .action = CHANNEL_WRITE),
     METHOD(READ_HISTORY, "ReadHistory", AUTH_READ, METHOD_TEXT_ENCODING, read_history_prepare,
-           work_finish_with_outcome, read_history_read),
+           work_finish_with_outcome, read_history_read, .action = CHANNEL_READ),
     METHOD(SUBSCRIBE, "Subscribe", AUTH_READ,
            METHOD_STREAMS | METHOD_SUBSCRIBES | METHOD_TEXT_ENCODING, work_refuse_unary,
-           work_finish_with_outcome),
+           work_finish_with_outcome, .action = CHANNEL_READ),
     {0},
 };

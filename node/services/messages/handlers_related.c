@@ -104,7 +104,7 @@ static void read_related_read(struct work *work)
     struct channel_info channel;
     struct message_page *page = NULL;
     struct stored_messages *messages = NULL;
-    if (!reach_work(work, request->channel_id, &channel)) {
+    if (!work_find_channel(work, request->channel_id, &channel)) {
         return;
     }
     page = page_create(PAGE_MESSAGES_MAX);
@@ -137,6 +137,6 @@ static void read_related_read(struct work *work)
 
 const struct method_row related_methods[] = {
     METHOD(READ_RELATED, "ReadRelated", AUTH_READ, 0, read_related_prepare,
-           work_finish_with_outcome, read_related_read),
+           work_finish_with_outcome, read_related_read, .action = CHANNEL_READ),
     {0},
 };

@@ -92,7 +92,7 @@ static void replies_read(struct work *work)
 {
     const Raftogram__V1__ReadRepliesRequest *request = (const void *)work->call->request;
     struct channel_info channel;
-    if (!reach_work(work, request->channel_id, &channel)) {
+    if (!work_find_channel(work, request->channel_id, &channel)) {
         return;
     }
     uint64_t start = later(later(request->after_sequence, request->target_sequences[0]),
@@ -121,6 +121,6 @@ static void replies_read(struct work *work)
 
 const struct method_row reply_methods[] = {
     METHOD(READ_REPLIES, "ReadReplies", AUTH_READ, 0, replies_prepare, work_finish_with_outcome,
-           replies_read),
+           replies_read, .action = CHANNEL_READ),
     {0},
 };

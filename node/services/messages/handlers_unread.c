@@ -103,18 +103,18 @@ static int add_rows(struct work *work, bool *has_more)
     if (infos == NULL) {
         return ERR_NOMEM;
     }
-    struct reach_lister lister;
-    reach_open_lister(work->dispatch, &work->call->caller, request->reader_id, &lister);
+    struct channel_lister lister;
+    channel_lister_open(work->dispatch, &work->call->caller, request->reader_id, &lister);
     struct chat_reader reader;
     lister.joined_reader = request->joined_only ? &reader : NULL;
     work->is_privileged = lister.is_privileged && (!request->joined_only || lister.is_for_other);
     int rc = chat_find_reader(work->dispatch->chat, bytes_of_text(request->reader_id),
                               lister.is_limited, &reader);
     if (rc == 0) {
-        rc = reach_list(work->dispatch->chat, &lister, bytes_of_text(rows->after),
-                        (struct bytes){0}, count, infos, &count, has_more);
+        rc = channel_lister_list(work->dispatch->chat, &lister, bytes_of_text(rows->after),
+                                 (struct bytes){0}, count, infos, &count, has_more);
     }
-    reach_close_lister(&lister);
+    channel_lister_close(&lister);
     size_t budget = UNREAD_SLICE_COST;
     for (size_t i = 0; rc == 0 && i < count; i++) {
         rc = add_row(work, &infos[i], &reader, &budget);
@@ -175,8 +175,8 @@ static void list_unread_read(struct work *work)
 
 const struct method_row unread_methods[] = {
     METHOD(MARK_READ, "MarkRead", AUTH_READ, METHOD_WRITES | METHOD_NO_ALLOWANCE, mark_read_prepare,
-           mark_read_applied),
+           mark_read_applied, .action = CHANNEL_READ),
     METHOD(LIST_UNREAD, "ListUnread", AUTH_READ, METHOD_LISTS, list_unread_prepare,
-           work_finish_with_outcome, list_unread_read),
+           work_finish_with_outcome, list_unread_read, .action = CHANNEL_READ),
     {0},
 };

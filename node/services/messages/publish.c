@@ -285,9 +285,8 @@ static bool may_lack_access(struct dispatch_publish *publish,
         !conversation_may_be_private(bytes_of_text(message->channel_id))) {
         return false;
     }
-    if (!*is_asked &&
-        publish->has_access !=
-            access_is_granted(publish->dispatch, caller, AUTH_PRIVATE_ACCESS, (struct bytes){0})) {
+    if (!*is_asked && publish->has_access != channel_access_allows_all_private(
+                                                 publish->dispatch, caller, CHANNEL_WRITE)) {
         publish->has_access = !publish->has_access;
         forget_channels(publish);
     }

@@ -23,15 +23,15 @@ int notice_reader_open(struct dispatch *dispatch, const char *user_id, struct no
     int rc = chat_find_reader(out->chat, bytes_of_text(user_id), true, &out->reader);
     rc = rc == 0 ? find_principal(dispatch, user_id, &out->principal) : rc;
     if (rc == 0) {
-        reach_open_lister(dispatch, &(struct dispatch_caller){.principal = out->principal}, user_id,
-                          &out->lister);
+        channel_lister_open(dispatch, &(struct dispatch_caller){.principal = out->principal},
+                            user_id, &out->lister);
     }
     return rc;
 }
 
 void notice_reader_close(struct notice_reader *reader)
 {
-    reach_close_lister(&reader->lister);
+    channel_lister_close(&reader->lister);
     principal_drop(reader->principal);
 }
 

@@ -6,7 +6,7 @@
 #include "chat/attention/inbox.h"
 #include "chat/messages/content.h"
 #include "chat/notifications/notifications.h"
-#include "dispatch/access/reach.h"
+#include "dispatch/access/channel_access.h"
 
 /* ---- choice.c: the person's inbox says what concerns them ---- */
 
@@ -16,7 +16,7 @@
 struct notice_reader {
     struct chat *chat;
     struct principal *principal;
-    struct reach_lister lister;
+    struct channel_lister lister;
     struct chat_reader reader;
     size_t here_count; /* of the mentions of "@here" that were passed over */
 };

@@ -33,7 +33,7 @@ struct handovers {
     struct chat *chat;
     struct bytes user_id;
     uint8_t subject[ACCOUNT_KEY_BYTES];
-    struct reach_lister lister;
+    struct channel_lister lister;
     bool is_at_bots;
     char after[PRIVATE_ID_BYTES + 1]; /* a channel's id, or an account's */
     struct buf memory[2];
@@ -58,7 +58,7 @@ static void destroy(void *kept)
     for (size_t i = 0; i < list->response.n_bot_tokens; i++) {
         free(list->tokens[i]);
     }
-    reach_close_lister(&list->lister);
+    channel_lister_close(&list->lister);
     buf_finish(&list->memory[0]);
     buf_finish(&list->memory[1]);
     free(list);
@@ -101,7 +101,7 @@ static int add_channel(struct handovers *list, struct bytes id)
         !bytes_equal(conversation.owner, (struct bytes){list->subject, ACCOUNT_KEY_BYTES})) {
         return rc;
     }
-    rc = reach_find_listed(list->chat, &list->lister, bytes_of_text(channel.id), &as_caller);
+    rc = channel_lister_find(list->chat, &list->lister, bytes_of_text(channel.id), &as_caller);
     if (rc != 0 || response->n_channels == PAGE_LIMIT_MAX) {
         response->hidden_channel_count += rc == ERR_NOT_FOUND;
         response->has_more |= rc == 0;
@@ -220,7 +220,7 @@ static void list_read(struct work *work)
     raftogram__v1__list_handovers_response__init(&list->response);
     list->response.channels = list->channels;
     list->response.bot_tokens = list->tokens;
-    reach_open_lister(work->dispatch, &work->call->caller, NULL, &list->lister);
+    channel_lister_open(work->dispatch, &work->call->caller, NULL, &list->lister);
     run_slice(&work->job, NULL);
 }
 

@@ -1,12 +1,12 @@
 /* The leader's check of the command of `policy`, and the status of its refusal. */
 #include "chat/policy/policy.h"
-#include "dispatch/access/claims.h"
+#include "dispatch/access/sender_claims.h"
 
 static enum node_outcome check(const struct trial *trial, const struct command *command)
 {
     struct policy_change change;
     return policy_change_decode(command->value, &change) == 0
-               ? trial_check_claims(trial, change.channel_id, change.claims)
+               ? trial_check_claims(trial, change.channel_id, claims_unpack(change.claims))
                : NODE_FORBIDDEN;
 }
 

@@ -1,6 +1,6 @@
 /* SetChannelPolicy. */
 #include "chat/policy/policy.h"
-#include "dispatch/access/claims.h"
+#include "dispatch/access/sender_claims.h"
 #include "dispatch/subscriptions/channel_rows.h"
 
 /* Returns NULL, or one line that says why the policy is refused. */
@@ -52,7 +52,8 @@ static bool set_prepare(struct work *work)
     }
     struct command command = {.kind = COMMAND_SET_POLICY};
     struct buf value = {0};
-    change.claims = claims_prepare(work, change.channel_id, &command);
+    change.claims = claims_pack(sender_claims_on(work, change.channel_id));
+    work_name_sender(work, &command);
     change.posters = buf_bytes(&posters);
     policy_change_encode(&change, &value);
     command.value = buf_bytes(&value);
@@ -77,6 +78,7 @@ const struct method_row policy_methods[] = {
            .forbidden = "only a private channel's owner or a holder of conversations: [manage] may "
                         "set its policy; a public one needs manage, but its creator may, unless it "
                         "is a default or a holder of manage has set one",
-           .request_size = DISPATCH_REQUEST_LARGE, .event = set_event),
+           .request_size = DISPATCH_REQUEST_LARGE, .event = set_event,
+           .action = CHANNEL_SET_POLICY),
     {0},
 };

@@ -44,7 +44,7 @@ static void run_on_reader(struct work *work,
 static bool check_channel(struct work *work, const char *channel_id)
 {
     struct channel_info channel;
-    return reach_work(work, channel_id, &channel);
+    return work_find_channel(work, channel_id, &channel);
 }
 
 /* ---- GetPresence ---- */
@@ -178,8 +178,8 @@ static void send_signal_applied(struct work *work)
 
 const struct method_row presence_methods[] = {
     METHOD(GET_PRESENCE, "GetPresence", AUTH_READ, 0, get_presence_prepare, get_presence_applied,
-           get_presence_read),
+           get_presence_read, .action = CHANNEL_READ),
     METHOD(SEND_SIGNAL, "SendSignal", AUTH_SEND, METHOD_WRITES, send_signal_prepare,
-           send_signal_applied, send_signal_read),
+           send_signal_applied, send_signal_read, .action = CHANNEL_WRITE),
     {0},
 };

@@ -213,7 +213,7 @@ bool dispatch_presence_allow(struct dispatch *dispatch, const struct dispatch_ca
     if (is_allowed && caller->principal != NULL &&
         conversation_may_be_private(bytes_of_text(channel_id)) &&
         strcmp(request.user_id, caller->principal->subject) != 0 &&
-        !access_is_granted(dispatch, caller, AUTH_PRIVATE_ACCESS, (struct bytes){0})) {
+        !channel_access_allows_all_private(dispatch, caller, CHANNEL_READ)) {
         dispatch_status_of_refusal(COMMAND_AUTHOR_MISMATCH, status);
         is_allowed = false;
     }
@@ -240,7 +240,7 @@ int dispatch_presence_open(struct dispatch *dispatch, const struct dispatch_call
     presence->events = *events;
     struct channel_info channel;
     if (caller->principal != NULL && conversation_may_be_private(bytes_of_text(channel_id)) &&
-        !access_is_granted(dispatch, caller, AUTH_PRIVATE_ACCESS, (struct bytes){0}) &&
+        !channel_access_allows_all_private(dispatch, caller, CHANNEL_READ) &&
         chat_find_channel(dispatch->chat, bytes_of_text(channel_id), &channel) != 0) {
         memcpy(presence->member, caller->principal->standing.key, sizeof(presence->member));
         memcpy(presence->private_id, channel_id, PRIVATE_ID_BYTES);

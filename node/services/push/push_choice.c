@@ -95,7 +95,7 @@ static int find_message(struct search *search, struct channel_info *channel)
 {
     const struct push_wish *wish = search->wish;
     const struct reader_state *state = &search->state;
-    struct reach_lister own = search->person.lister;
+    struct channel_lister own = search->person.lister;
     own.sees_all = false; /* membership counts, not the permission `access` */
     int rc = moved_find_listed(search->chat, &own, bytes_of_text(wish->stored_id), channel);
     rc = rc == 0 && channel_info_life(channel) != wish->life ? ERR_NOT_FOUND : rc;

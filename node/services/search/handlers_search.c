@@ -205,13 +205,13 @@ struct search_job {
 
 struct searcher {
     struct chat *chat;
-    struct reach_lister lister;
+    struct channel_lister lister;
 };
 
 static int find_channel(void *context, struct bytes stored_id, struct channel_info *out)
 {
     const struct searcher *searcher = context;
-    return reach_find_listed(searcher->chat, &searcher->lister, stored_id, out);
+    return channel_lister_find(searcher->chat, &searcher->lister, stored_id, out);
 }
 
 /* A channel that the request names is decided as for ReadHistory. False: the call has been ended.
@@ -223,8 +223,8 @@ static bool reach_named(struct work *work, const char *channel_id, struct channe
     method.is_listing = false;
     if (access_allow(work->dispatch, &call->caller, &method, call->request, (struct bytes){0},
                      &call->status) &&
-        reach_channel(work->dispatch, &call->caller, &method, channel_id, NULL, out,
-                      &work->is_privileged, &call->status)) {
+        channel_access_find_for_call(work->dispatch, &call->caller, &method, channel_id, NULL, out,
+                                     &work->is_privileged, &call->status)) {
         return true;
     }
     work->is_denied = true;
@@ -260,12 +260,12 @@ static int find(const struct search_job *job, struct bytes stored_id, struct sea
         .context = &searcher,
     };
     /* As a reader: `manage` lists private channels, but does not read them. */
-    reach_open_lister(work->dispatch, caller,
-                      caller->principal != NULL ? caller->principal->subject : NULL,
-                      &searcher.lister);
+    channel_lister_open(work->dispatch, caller,
+                        caller->principal != NULL ? caller->principal->subject : NULL,
+                        &searcher.lister);
     work->is_privileged |= searcher.lister.is_privileged && stored_id.size == 0;
     int rc = search_find(work->dispatch->options.search, &search, out);
-    reach_close_lister(&searcher.lister);
+    channel_lister_close(&searcher.lister);
     return rc;
 }
 
@@ -342,6 +342,6 @@ static void search_read(struct work *work)
 
 const struct method_row search_methods[] = {
     METHOD(SEARCH_MESSAGES, "SearchMessages", AUTH_READ, METHOD_LISTS | METHOD_NAMES_OTHERS,
-           search_prepare, search_applied, search_read),
+           search_prepare, search_applied, search_read, .action = CHANNEL_READ),
     {0},
 };

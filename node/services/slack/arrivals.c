@@ -39,8 +39,8 @@ static void open_if_joined(struct bot *bot, const struct channel_info *channel, 
     struct channel_info own = *channel;
     struct reader_state state = {0};
     int rc = channel_is_private(channel)
-                 ? chat_find_private(bot_chat(bot), bytes_of_text(channel_plain_id(channel)),
-                                     bot->subject, &own)
+                 ? channel_access_find_own(bot_chat(bot), bytes_of_text(channel_plain_id(channel)),
+                                           bot->subject, &own)
                  : 0;
     check(bot, rc == 0 ? chat_find_reader_state(bot_chat(bot), &own, &reader, &state) : rc);
     if (state.is_joined && own.last_sequence > state.floor) {

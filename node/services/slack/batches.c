@@ -204,7 +204,7 @@ static int find_origin(struct reading *reading, struct bytes id)
         return 0;
     }
     struct channel_info own;
-    rc = rc == 0 ? reach_find_listed(chat, reading->lister, bytes_of_text(info->id), &own) : rc;
+    rc = rc == 0 ? channel_lister_find(chat, reading->lister, bytes_of_text(info->id), &own) : rc;
     reading->draft->batch.is_origin_readable = rc == 0;
     if (rc == 0) {
         *info = own;
@@ -347,7 +347,7 @@ bool reading_is_full(const struct reading *reading)
 static int load_origin(struct chat *chat, struct draft *draft)
 {
     struct place *origin = &draft->origin;
-    int rc = origin->info.number != 0 ? channel_row_load(chat, &origin->info, &origin->row)
+    int rc = origin->info.number != 0 ? channel_row_load(chat, &origin->info, NULL, &origin->row)
                                       : ERR_NOT_FOUND;
     origin->has_row = rc == 0;
     if (rc != 0 || !draft->batch.is_origin_readable) {
@@ -368,7 +368,7 @@ static int load_rows(const struct reading *reading, struct draft *draft)
 {
     struct chat *chat = bot_chat(reading->bot);
     draft->home.info = reading->channel;
-    int rc = channel_row_load(chat, &draft->home.info, &draft->home.row);
+    int rc = channel_row_load(chat, &draft->home.info, NULL, &draft->home.row);
     draft->home.has_row = rc == 0;
     draft->batch.channel = &draft->home.row.channel;
     rc = rc == 0 && reading->lane == SLACK_LANE_INTERACTIONS ? load_origin(chat, draft) : rc;

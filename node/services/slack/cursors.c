@@ -542,15 +542,15 @@ static int read_lane(struct cursor *cursor, struct reading *reading, struct slac
 static void step(struct cursor *cursor, struct slack_stream *stream)
 {
     struct relay *relay = stream->relay;
-    struct reach_lister lister;
-    reach_open_lister(relay->dispatch, &stream->caller.caller, cursor->bot->id, &lister);
+    struct channel_lister lister;
+    channel_lister_open(relay->dispatch, &stream->caller.caller, cursor->bot->id, &lister);
     lister.sees_all = false; /* even with `access`, a private channel is for its members */
     struct reading reading = {.bot = cursor->bot, .lane = cursor->lane, .lister = &lister};
     struct slack_batch *batch = NULL;
     int rc = read_lane(cursor, &reading, stream);
     const int completed = reading_complete(&reading, &batch);
     rc = rc == 0 ? completed : rc;
-    reach_close_lister(&lister);
+    channel_lister_close(&lister);
     if (batch != NULL) {
         stream_give(stream, batch);
     }

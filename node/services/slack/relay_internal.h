@@ -239,7 +239,7 @@ void relay_note_error(struct relay *relay, int error);
 struct reading {
     struct bot *bot;
     enum slack_lane lane;
-    const struct reach_lister *lister;
+    const struct channel_lister *lister;
     struct channel_info channel;
     struct draft *draft; /* NULL: no event yet */
 };

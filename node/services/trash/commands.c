@@ -1,6 +1,6 @@
 /* The leader's check of the command of `trash`, and the statuses of its refusals. */
 #include "chat/trash/trash.h"
-#include "dispatch/access/claims.h"
+#include "dispatch/access/sender_claims.h"
 
 /* Only the leader's own job deletes. */
 static enum node_outcome check(const struct trial *trial, const struct command *command)
@@ -10,7 +10,7 @@ static enum node_outcome check(const struct trial *trial, const struct command *
         !trial_is_caller(trial, change.user_id)) {
         return NODE_FORBIDDEN;
     }
-    return trial_check_claims(trial, change.channel_id, change.claims);
+    return trial_check_claims(trial, change.channel_id, claims_unpack(change.claims));
 }
 
 const struct command_rule trash_rules[] = {{COMMAND_TRASH, .check = check}, {0}};

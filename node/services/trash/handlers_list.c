@@ -7,7 +7,7 @@
 #include "chat/messages/records.h"
 #include "chat/records/record_queries.h"
 #include "chat/trash/trash.h"
-#include "dispatch/access/claims.h"
+#include "dispatch/handler.h"
 #include "dispatch/subscriptions/channel_rows.h"
 
 #include <stdlib.h>
@@ -64,14 +64,12 @@ static bool is_private(const struct listing *list)
     return list->source == OWN_PRIVATE || list->source == ALL_PRIVATE;
 }
 
-static uint64_t claims_on(const struct listing *list, struct bytes id)
+static bool may_restore(const struct listing *list, struct bytes id, bool is_keeper)
 {
-    return claims_of_view(list->is_limited ? &list->view : NULL, id);
-}
-
-static bool manages_private(const struct listing *list)
-{
-    return (claims_on(list, bytes_of_text(PRIVATE_ID_PREFIX)) & (REACH_MANAGE | REACH_ACCESS)) != 0;
+    const struct channel_facts channel = {is_private(list), .is_trashed = true};
+    struct caller_facts caller = channel_access_describe(&list->view, id);
+    caller.is_member = caller.is_owner = is_keeper;
+    return channel_allows(&channel, &caller, CHANNEL_RESTORE);
 }
 
 /* Returns NULL if the source has nothing for the caller. */
@@ -79,7 +77,8 @@ static const uint8_t *keeper_of(const struct listing *list)
 {
     static const uint8_t all[ACCOUNT_KEY_BYTES];
     const struct principal *caller = list->is_limited ? list->view.principal : NULL;
-    if (is_private(list) && manages_private(list) != (list->source == ALL_PRIVATE)) {
+    if (is_private(list) &&
+        may_restore(list, bytes_of_text(""), false) != (list->source == ALL_PRIVATE)) {
         return NULL;
     }
     if (list->source == ALL_PUBLIC || list->source == ALL_PRIVATE) {
@@ -94,8 +93,8 @@ static bool is_wanted(const struct listing *list, struct bytes id)
     if (is_private(list)) {
         return true;
     }
-    const uint64_t claims = claims_on(list, id) & (CLAIM_MANAGE | CLAIM_CREATE);
-    return list->source == ALL_PUBLIC ? (claims & CLAIM_MANAGE) != 0 : claims == CLAIM_CREATE;
+    return may_restore(list, id, true) &&
+           may_restore(list, id, false) == (list->source == ALL_PUBLIC);
 }
 
 /* Moves past what others have trashed outside the caller's patterns. False: nothing is left. */
@@ -173,16 +172,12 @@ static int load_item(struct listing *list, struct bytes id, uint64_t keep_ms, st
 {
     struct channel_info *info = &item->info;
     struct trashed trashed;
-    const bool is_marked = conversation_is_marked(id);
-    const bool has_access = (claims_on(list, conversation_plain_id(id)) & REACH_ACCESS) != 0;
-    int rc = is_marked && !has_access
-                 ? chat_find_kept_private(list->chat, conversation_plain_id(id),
-                                          list->view.principal->standing.key, info)
-                 : chat_find_kept_channel(list->chat, id, info);
+    const struct channel_viewer viewer = {.view = &list->view};
+    int rc = channel_access_load(list->chat, &list->view, id, info);
     rc = rc == 0 ? CHAT_FIND(list->chat, &list->value, &trashed, trashed_record,
                              channel_info_life(info))
                  : rc;
-    rc = rc == 0 ? channel_row_load(list->chat, info, &item->row) : rc;
+    rc = rc == 0 ? channel_row_load(list->chat, info, &viewer, &item->row) : rc;
     if (rc != 0) {
         return rc;
     }
@@ -221,7 +216,6 @@ static int respond(struct work *work, struct listing *list)
         struct item *item = &items[response.n_channels];
         rc = load_item(list, bytes_of_text(list->ids[done]), node.trash_ms, item);
         if (rc == 0) {
-            channel_row_show_caller(&item->row, work);
             bytes += item->row.bytes + strlen(item->trashed_by);
             messages[response.n_channels++] = &item->message;
             work->is_privileged |= channel_is_private(&item->info) && !item->info.is_member;
@@ -310,6 +304,6 @@ static bool list_prepare(struct work *work)
 
 const struct method_row trash_list_methods[] = {
     METHOD(LIST_TRASH, "ListTrash", AUTH_MANAGE | AUTH_CREATE, METHOD_LISTS, list_prepare,
-           work_finish_with_outcome, list_read),
+           work_finish_with_outcome, list_read, .action = CHANNEL_RESTORE),
     {0},
 };

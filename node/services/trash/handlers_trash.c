@@ -1,6 +1,6 @@
 /* TrashChannel and RestoreChannel. */
 #include "chat/trash/trash.h"
-#include "dispatch/access/claims.h"
+#include "dispatch/access/sender_claims.h"
 #include "dispatch/subscriptions/channel_rows.h"
 
 /* Neither is repeated when its outcome is unknown: it could undo the other. */
@@ -15,9 +15,10 @@ static bool prepare(struct work *work, enum trash_operation operation, const cha
     const struct trash_change change = {
         .operation = operation,
         .channel_id = bytes_of_text(channel_id),
-        .claims = claims_prepare(work, bytes_of_text(channel_id), &command),
+        .claims = claims_pack(sender_claims_on(work, bytes_of_text(channel_id))),
         .user_id = bytes_of_text(caller != NULL ? caller->subject : ""),
     };
+    work_name_sender(work, &command);
     trash_append_command(&change, command, &work->command);
     return work_prepare_encoded(work);
 }
@@ -66,12 +67,14 @@ const struct method_row trash_methods[] = {
            .event = trash_event,
            .forbidden = "only the owner, or a holder of conversations: [manage], may trash a "
                         "private channel; a public one needs manage, but its creator may unless it "
-                        "is a default"),
+                        "is a default",
+           .action = CHANNEL_TRASH),
     METHOD(RESTORE_CHANNEL, "RestoreChannel", AUTH_MANAGE | AUTH_CREATE,
            METHOD_WRITES | METHOD_AUDITED, restore_prepare, channel_row_respond,
            .event = restore_event,
            .forbidden = "only the owner, or a holder of conversations: [manage], may restore a "
                         "private channel; a public one needs manage, but its creator may if they "
-                        "have trashed it"),
+                        "have trashed it",
+           .action = CHANNEL_RESTORE),
     {0},
 };

@@ -2,7 +2,6 @@
 #include "commands.h"
 #include "scenes.h"
 
-#include "chat/channels/managers.h"
 #include "chat/make_private/move.h"
 #include "chat/policy/policy.h"
 #include "chat/trash/trash.h"

@@ -1,8 +1,8 @@
 /* Makes one of the team's public channels private, after which all generators use it as
  * TEAM_MOVED_CHANNEL. The model has who was left out: on no node may they reach the channel, and
  * once the cleanup has ended nothing of theirs may be left in it. */
+#include "chat/channels/claims.h"
 #include "chat/channels/conversation_queries.h"
-#include "chat/channels/managers.h"
 #include "chat/make_private/move.h"
 #include "chat/make_private/move_queries.h"
 #include "chat/records/record_queries.h"

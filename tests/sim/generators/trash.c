@@ -1,8 +1,8 @@
 /* Trashes and restores the team's channels, and asks for deletions as an outdated job would. In the
  * trash, every command and read of a member must find no channel, and none may be deleted early. */
 #include "chat/trash/trash.h"
+#include "chat/channels/claims.h"
 #include "chat/channels/conversation_queries.h"
-#include "chat/channels/managers.h"
 #include "generators/generator.h"
 
 struct model {

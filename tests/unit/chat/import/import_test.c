@@ -2,7 +2,7 @@
 #include "../private_fixture.h"
 
 #include "chat/attention/attention_queries.h"
-#include "chat/channels/managers.h"
+#include "chat/channels/claims.h"
 #include "chat/import/import_queries.h"
 #include "chat/make_private/move.h"
 #include "chat/messages/records.h"

@@ -1,7 +1,7 @@
 /* Making a channel private: its messages through flushes, sweeps and restarts, the former id, and
  * the cleanup. */
 #include "chat/attention/mention_list.h"
-#include "chat/channels/managers.h"
+#include "chat/channels/claims.h"
 #include "chat/groups/group_queries.h"
 #include "chat/make_private/move.h"
 #include "chat/make_private/move_queries.h"

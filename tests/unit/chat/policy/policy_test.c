@@ -1,6 +1,6 @@
 /* What the tests of processes cannot see: the option `claims`, the hints, and the creator's scan.
  */
-#include "chat/channels/apply_managers.h"
+#include "chat/channels/apply_writers.h"
 #include "chat/policy/policy.h"
 #include "chat/policy/policy_queries.h"
 #include "unit/chat/private_fixture.h"

@@ -11,7 +11,7 @@
 #include "chat/apps/interaction.h"
 #include "chat/attention/join_change.h"
 #include "chat/attention/upkeep.h"
-#include "chat/channels/managers.h"
+#include "chat/channels/claims.h"
 #include "chat/files/file_queries.h"
 #include "chat/groups/group.h"
 #include "chat/guests/guest.h"

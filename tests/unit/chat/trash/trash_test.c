@@ -1,7 +1,7 @@
 /* Apply's part of the trash. tests/integration/trash has what callers see. */
 #include "unit/chat/private_fixture.h"
 
-#include "chat/channels/managers.h"
+#include "chat/channels/claims.h"
 #include "chat/records/checker.h"
 #include "chat/trash/trash.h"
 

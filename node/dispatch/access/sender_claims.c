@@ -1,0 +1,164 @@
+/* Turns a caller's roles into claims, and compares claims with the leader's roles. */
+#include "dispatch/access/sender_claims.h"
+
+#include "base/errors.h"
+#include "chat/policy/policy_queries.h"
+
+#define GRANTS_OF_OUTSIDERS (GRANT_PRIVATE_MANAGE | GRANT_PRIVATE_ACCESS)
+
+static bool is_public(struct chat *chat, struct bytes id)
+{
+    struct channel_info channel;
+    return chat_find_channel(chat, id, &channel) == 0;
+}
+
+bool sender_has_no_channel(struct dispatch *dispatch, struct principal *sender,
+                           struct claims claims)
+{
+    if (!claims.is_not_public || (claims.grants & GRANTS_OF_OUTSIDERS) != 0 ||
+        atomic_load_explicit(&sender->standing.has_been_member, memory_order_relaxed)) {
+        return false;
+    }
+    const int rc = chat_find_past_member(dispatch->chat, sender->standing.key);
+    atomic_store(&sender->standing.has_been_member, rc == 0);
+    return rc == ERR_NOT_FOUND;
+}
+
+/* ---- the node that has the caller ---- */
+
+/* A follower leaves it to the leader: waiting here would let the caller's next command overtake. */
+static bool may_know_members(const struct work *work)
+{
+    struct node_status node;
+    node_get_status(work->dispatch->node, &node);
+    return work->tries > 0 || node.raft.role == RAFT_LEADER;
+}
+
+static bool may_be_private(const struct work *work, struct bytes id)
+{
+    return work->call->caller.principal != NULL && access_is_deferred(work->call->method, id);
+}
+
+/* Older members must still understand the commands of a private channel, so one is a creator's only
+ * if the public channel is known. */
+static bool may_be_public(const struct work *work, const struct command *command,
+                          struct claims claims)
+{
+    return (claims.grants & work->call->method->right) != 0 &&
+           (!claims.names_other || (claims.grants & GRANT_SEND_AS) != 0) &&
+           (!claims_cover_managing(command) || (claims.grants & GRANT_MANAGE) != 0 ||
+            is_public(work->dispatch->chat, command->channel_id));
+}
+
+static struct claims gather(struct work *work, struct access_view *view,
+                            const struct command *command)
+{
+    struct principal *caller = work->call->caller.principal;
+    struct chat *chat = work->dispatch->chat;
+    if (view->rules == NULL) {
+        (void)access_open_view(work->dispatch, &work->call->caller, AUTH_READ, view);
+    }
+    struct claims claims = {.grants = channel_access_describe(view, command->channel_id).grants};
+    if (!may_be_private(work, command->channel_id)) {
+        return claims;
+    }
+    claims.names_other = command->author_id.size > 0 &&
+                         !bytes_equal(command->author_id, bytes_of_text(caller->subject));
+    claims.is_not_public = !may_be_public(work, command, claims);
+    /* An id is never both. Older members must still understand commands for the public channel. */
+    claims.may_be_private = claims.is_not_public || chat_has_conversations(chat) ||
+                            !is_public(chat, command->channel_id);
+    work->is_privileged |= claims.may_be_private && (claims.grants & GRANTS_OF_OUTSIDERS) != 0;
+    work->is_stranger =
+        work->is_stranger ||
+        (sender_has_no_channel(work->dispatch, caller, claims) && may_know_members(work));
+    return claims;
+}
+
+void sender_claims_write(struct work *work, struct access_view *view, struct command *command)
+{
+    const bool may_be_restricted = claims_cover_policy(command);
+    const bool is_for_policy = may_be_restricted && chat_may_have_policies(work->dispatch->chat);
+    work->may_lack_claims |= may_be_restricted && !is_for_policy;
+    if (!is_for_policy && !claims_cover_moderating(command) && !claims_cover_managing(command) &&
+        !may_be_private(work, command->channel_id)) {
+        return;
+    }
+    struct claims claims = gather(work, view, command);
+    claims.is_for_policy = is_for_policy;
+    claims_write(claims, command);
+    if (claims.may_be_private || is_for_policy || command->is_creator_only) {
+        work_name_sender(work, command);
+    }
+}
+
+struct claims sender_claims_on(struct work *work, struct bytes channel_id)
+{
+    struct access_view view = {0};
+    const struct claims claims = gather(work, &view, &(struct command){.channel_id = channel_id});
+    access_close_view(&view);
+    return claims;
+}
+
+void sender_claims_write_found(struct work *work, const struct channel_info *channel,
+                               struct command *command)
+{
+    if (channel_is_private(channel)) {
+        const uint32_t grants = channel->is_member ? 0 : GRANT_PRIVATE_ACCESS;
+        work->is_privileged |= !channel->is_member;
+        claims_write((struct claims){grants, .may_be_private = true, .is_not_public = true},
+                     command);
+    }
+    work_name_sender(work, command);
+}
+
+struct claims sender_claims_to_read(const struct auth_rules *rules,
+                                    const struct principal *principal, struct bytes channel_id)
+{
+    const uint32_t grants = channel_access_grants(rules, principal, channel_id);
+    return (struct claims){grants & GRANT_PRIVATE_ACCESS, .may_be_private = true,
+                           .is_not_public = (grants & GRANT_READ) == 0};
+}
+
+/* ---- the leader ---- */
+
+/* Every send states its sender's roles. While two nodes' roles differ, only those fail for which
+ * that matters. */
+static uint32_t find_unused(struct chat *chat, struct bytes id, struct claims claims)
+{
+    struct channel_info channel;
+    bool is_closed = false;
+    if (!claims.is_for_policy) {
+        return 0;
+    }
+    int rc = chat_find_channel(chat, id, &channel);
+    rc = rc == 0 ? chat_find_closed(chat, &channel, false, &is_closed) : rc;
+    return (rc == 0 || rc == ERR_NOT_FOUND) && !is_closed ? GRANT_MANAGE | GRANT_CREATE : 0;
+}
+
+/* Membership is for apply to decide. */
+enum node_outcome trial_check_claims(const struct trial *trial, struct bytes channel_id,
+                                     struct claims claims)
+{
+    const struct dispatch_method *method = trial->method;
+    const uint32_t needed =
+        (claims.may_be_private ? 0 : channel_action_grants(method->row->action)) |
+        (claims.names_other ? GRANT_SEND_AS : 0);
+    const uint32_t lacking = (claims.grants | needed) &
+                             ~channel_access_grants(trial->rules, trial->principal, channel_id);
+    if ((lacking & GRANTS_OF_OUTSIDERS) != 0 ||
+        sender_has_no_channel(trial->dispatch, trial->principal, claims)) {
+        return NODE_FORBIDDEN;
+    }
+    if (claims.is_not_public) {
+        return NODE_OK;
+    }
+    const enum auth_decision decision =
+        auth_authorize(trial->rules, trial->principal, method->right, channel_id);
+    if (decision != AUTH_ALLOWED) {
+        return decision == AUTH_HIDDEN ? NODE_HIDDEN : NODE_FORBIDDEN;
+    }
+    return lacking == 0 || (lacking & ~find_unused(trial->dispatch->chat, channel_id, claims)) == 0
+               ? NODE_OK
+               : NODE_FORBIDDEN;
+}
