@@ -19,6 +19,7 @@ const LIMITED = 'RESOURCE_EXHAUSTED RATE_LIMITED';
 const LARGE = { channelId: 'a', payload: Buffer.alloc(60 * KIB) };
 const ROLES = `    person: {channels: {"*": [read, send, create], "own-*": [read, send, create, manage]}, conversations: [create]}
     manager: {channels: {"*": [read, send, manage]}, conversations: [create, manage], cluster: [status]}
+    backend: {conversations: [access]}
 `;
 
 /** @type {<T>(count: number, make: (i: number) => T) => T[]} */
@@ -137,6 +138,19 @@ describe('daily allowances', () => {
     await call(team.root, 'ReadHistory', { channelId: 'a', limit: 1 }); // the follower catches up
     assert.equal(await outcomeOf(send(change('DELETE'))), 'INVALID_ARGUMENT BATCH_TOO_LARGE');
     await send([...change('DELETE').slice(1), { channelId: 'a' }]);
+  });
+
+  test('that limit also holds for `access` to a private channel', async () => {
+    const { channelId } = (await call(manager, 'CreatePrivateChannel', {})).channel;
+    const send = (by, messages) => call(by, 'SendMessages', { messages });
+    const { results } = await send(manager, range(17, () => ({ channelId })));
+    const change = (kind) => results.map(({ sequence }) => ({ channelId, kind, targetSequence: sequence }));
+    for (const edit of change('EDIT')) await send(manager, range(1000, () => edit));
+    await call(manager, 'ReadHistory', { channelId, limit: 1 }); // the follower catches up
+    const backend = bearer(team.issuer.token('backend', ['backend']));
+    assert.equal(await outcomeOf(send(manager, change('DELETE'))), 'INVALID_ARGUMENT BATCH_TOO_LARGE');
+    assert.equal(await outcomeOf(send(backend, change('DELETE'))), 'INVALID_ARGUMENT BATCH_TOO_LARGE', 'with `access`');
+    await send(backend, change('DELETE').slice(1));
   });
 
   test("a person's hooks share an allowance, which is not that of the person's messages", async () => {
