@@ -34,6 +34,7 @@ class Row:
         if not self.permissions:
             return "none"
         text = " or ".join(map(str, self.permissions))
+        text += "," * (len(self.permissions) > 1 and bool(self.further))
         text += "".join(f" and {permission}" for permission in self.further)
         if self.permissions[0].scope in ("channels", "kv"):
             target = "key" if self.permissions[0].scope == "kv" else "channel"
@@ -47,7 +48,7 @@ class Row:
             return "yes"
         if self.is_granted_to_guests:
             return "in their own channels" if self.permissions[0].scope == "channels" else "yes"
-        # As hook_reach_channel(): a guest manages the hooks of no channel, not even as its owner.
+        # As OWNER_UNLESS_GUEST: a guest manages the hooks of no channel, not even as its owner.
         if self.is_about_hooks:
             return "only for their own hooks" if "CHANNEL_OPTIONAL" in self.flags else "no"
         # As access_is_deferred(): membership decides about a private channel.
@@ -76,16 +77,19 @@ def read_rows(names: set[str]) -> dict[str, Row]:
     def constants(expressions: list[str]) -> list[str]:
         return re.findall(r"\bAUTH_\w+", " ".join(expressions))
 
+    table = Path("node/chat/channels/permissions.c").read_text("utf-8").replace("GRANT_", "AUTH_")
+    actions = dict(re.findall(r"^    ACTION\((\w+),([^)]*)\)", table, re.MULTILINE))
     rows = {}
     for file in Path("node/services").rglob("*.c"):
         for name, right, flags, rest in ROW.findall(file.read_text("utf-8")):
             route = re.search(r'\.http_hint =\s*"[^"]*\buse ((?:GET|POST) [^"]+)"', rest)
+            action = "".join(actions[each] for each in re.findall(r"\.action = CHANNEL_(\w+)", rest))
             rows[name] = Row(
                 permissions=[permissions[constant] for constant in constants([right])],
-                further=[permissions[constant] for constant in constants(re.findall(r"\.leader_right = [^,]+", rest))],
+                further=[permissions[constant] for constant in constants([action]) if constant not in right],
                 is_granted_to_guests=not set(constants([right])).isdisjoint(constants(of_guests)),
                 is_about_hooks=file.parent.name == "hooks",
-                flags=set(re.findall(r"METHOD_(\w+)", flags)),
+                flags=set(re.findall(r"METHOD_(\w+)", flags) + re.findall("NO_GUESTS", action)),
                 route=route[1] if route else None)
     if unmatched := sorted(names ^ rows.keys()):
         sys.exit(f"generate: {', '.join(unmatched)} must be in proto/ and have a METHOD() row in node/services/")

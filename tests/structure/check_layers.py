@@ -104,6 +104,35 @@ SENDS = {"COMMAND_SEND_MESSAGE", "COMMAND_SEND_MESSAGES"}
 # They rewrite commands for the released formats that older members understand.
 REWRITES = {"node/driver/requests/leavers.c", "node/driver/requests/senders.c"}
 
+# What a command states about its sender, and the permissions that open private channels. channel_check() decides by
+# them, and other code asks it (docs/design/permissions.md).
+STATED = re.compile(r"\b(REACH_\w+|SENDER_(IS|HAS)_\w+|CLAIM_(MANAGE|CREATE)|JOINS_BY_\w+|GRANT_\w+"
+                    r"|is_creator_only|is_moderator|AUTH_PRIVATE_(MANAGE|ACCESS))\b")
+MAY_NAME_STATED = {
+    "node/chat/channels/permissions.*": "the function",
+    "node/dispatch/access/channel_access.c": "a loader",
+    "node/dispatch/access/sender_claims.c": "a loader",
+    "node/chat/channels/claims.*": "the codec",
+    "node/chat/command.h": "the codec",
+    "node/chat/command_options.c": "the codec",
+    "node/chat/apps/interaction.c": "the codec",
+    "node/chat/attention/join_change.*": "the codec",
+    "node/chat/policy/policy.h": "the codec",
+    "node/auth/settings.h": "the configuration",
+    "node/config/security.c": "the configuration",
+    "node/dispatch/access/grants.c": "shows the roles, and offers methods without a channel",
+    "node/dispatch/access/access.c": "a list has no channel in which to ask about naming others",
+    "node/chat/messages/apply_send.c": "passes the decision about moderating on to apply_kinds.c",
+    "node/chat/messages/apply_kinds.c": "the same",
+    "node/chat/*/screen_*.c": "a salvage has lost the facts, and judges by the command",
+}
+# Services that look a private channel up for nobody. All others use dispatch/access/channel_access.h.
+FINDS_PRIVATE = re.compile(r"\bchat_find_(kept_)?private\b")
+MAY_FIND_PRIVATE = {
+    "node/services/messages/publish.c": "only chooses how many frames are in flight",
+    "node/services/people/handlers_handovers.c": "counts a leaver's channels, and shows only what the caller may list",
+}
+
 # Headers for the program only: it alone chooses the kind of store.
 PROGRAM_HEADERS = {"node/store/lmdb.h", "node/dispatch/service.h"}
 
@@ -363,6 +392,23 @@ def check_record_types(source_dir):
             for place, word in words if word in types or word.startswith('"')]
 
 
+def check_reserved(source_dir, folder, pattern, allowed):
+    """Comments do not count."""
+    breaches = []
+    for path in sorted((source_dir / folder).rglob("*.[ch]")):
+        name = path.relative_to(source_dir)
+        code = re.sub(r"/\*.*?\*/", "", path.read_text(encoding="utf-8"), flags=re.DOTALL)
+        if (match := pattern.search(code)) and not any(map(name.match, allowed)):
+            breaches.append(f"{name}: names {match.group()}; ask channel_check() through a loader")
+    return breaches
+
+
+def check_permissions(source_dir):
+    return (check_reserved(source_dir, "node", STATED, MAY_NAME_STATED)
+            + check_reserved(source_dir, "frontends", STATED, {})
+            + check_reserved(source_dir, "node/services", FINDS_PRIVATE, MAY_FIND_PRIVATE))
+
+
 def check_dispatch_symbols(source_dir, build_dir):
     of_services = set().union(*(d for d, _ in symbols(source_dir, build_dir, "node/services").values()))
     if "services" not in of_services:
@@ -378,7 +424,7 @@ def main(arguments):
         return 2
     source_dir = pathlib.Path(arguments[0]).resolve()
     breaches = check_includes(source_dir) + check_single_methods(source_dir)
-    breaches += check_command_kinds(source_dir) + check_record_types(source_dir)
+    breaches += check_command_kinds(source_dir) + check_record_types(source_dir) + check_permissions(source_dir)
     if len(arguments) == 2:
         build_dir = pathlib.Path(arguments[1]).resolve()
         breaches += check_raft_symbols(source_dir, build_dir)

@@ -62,6 +62,15 @@ class Breaches(unittest.TestCase):
         [breach] = check_layers.check_dispatch_symbols(self.root, self.root / "build")
         self.assertIn("needs hook", breach)
 
+    def test_only_the_loaders_decide_by_stated_permissions(self):
+        self.write("node/chat/channels/claims.c", "REACH_ACCESS chat_find_private")
+        self.write("node/services/push/a.c", "/* REACH_ACCESS */")
+        self.assertEqual([], check_layers.check_permissions(self.root))
+        for word in ("REACH_ACCESS", "AUTH_PRIVATE_MANAGE", "chat_find_private"):
+            self.write("node/services/push/a.c", word)
+            [breach] = check_layers.check_permissions(self.root)
+            self.assertIn(word, breach)
+
     def test_dispatch_names_few_methods(self):
         ids = [f"DISPATCH_M{i}" for i in range(check_layers.SINGLE_METHODS_MAX + 1)]
         self.write("node/dispatch/dispatch.h",

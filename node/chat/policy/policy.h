@@ -5,7 +5,6 @@
 
 #include "chat/channels/claims.h"
 
-#define POLICY_FORMAT 11
 #define POLICY_CHANGE_BYTES_MAX \
     (CONVERSATION_LIST_BYTES(CONVERSATION_POSTERS_MAX) + COMMAND_ID_BYTES_MAX + 64)
 

@@ -7,7 +7,8 @@
 
 bool chat_may_have_policies(const struct chat *chat)
 {
-    return chat_has_conversations(chat) && atomic_load(&chat->command_format) >= POLICY_FORMAT;
+    return chat_has_conversations(chat) &&
+           atomic_load(&chat->command_format) >= COMMAND_TEAM_FORMAT;
 }
 
 int chat_find_closed(struct chat *chat, const struct channel_info *channel, bool has_claims,
