@@ -12,6 +12,7 @@ import { Team } from '../lib/accounts.mjs';
 import { BUILD, Cluster } from '../lib/cluster.mjs';
 import { CALLERS, ROLES, Session } from './permissions/callers.mjs';
 import { CALLS, methodOf } from './permissions/calls.mjs';
+import { compareListed } from './permissions/listed.mjs';
 import { compare, format, runColumn } from './permissions/matrix.mjs';
 
 const RECORDED = new URL('permissions/matrix.txt', import.meta.url);
@@ -85,6 +86,10 @@ describe('permissions in channels', () => {
     test(`each call has its recorded result on the ${role}`, () => {
       const differences = compare(format(columns[role]), readFileSync(RECORDED, 'utf8'));
       assert.deepEqual(differences, role === 'follower' ? FOLLOWER_DIFFERENCES : []);
+    });
+
+    test(`ListChannels on the ${role} lists exactly the permissions whose calls take effect`, async () => {
+      assertNone((await Promise.all(sessions[role].map((session) => compareListed(session, columns[role][session.name])))).flat());
     });
   }
 });
