@@ -318,6 +318,11 @@ static void refuse_missing(struct work *work)
 
 bool work_refuse_result(struct work *work)
 {
+    if (work->request.outcome == NODE_FORBIDDEN && work->is_stranger &&
+        work->request.chain == NULL) {
+        refuse_missing(work); /* as apply would have */
+        return true;
+    }
     if (work->request.outcome != NODE_OK) {
         work_finish_with_outcome(work);
         return true;

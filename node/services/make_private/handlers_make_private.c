@@ -276,6 +276,8 @@ static bool check_read(struct work *work, struct moving *moving)
     }
     if (moving->claims.may_be_private) {
         moving->claims.is_not_public = true;
+        work->is_stranger =
+            sender_has_no_channel(work->dispatch, call->caller.principal, moving->claims);
         return true;
     }
     dispatch_status_set(&call->status, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",

@@ -25,16 +25,6 @@ files: {quota: 64MiB}`;
 // ImportChannel finds its channel by the source key. The tests in import/ cover it.
 const WITHOUT_ROW = ['ImportChannel'];
 
-// In these cells a follower responds with FORBIDDEN, and the leader with CHANNEL_NOT_FOUND. They should agree.
-const FOLLOWER_DIFFERENCES = [
-  'public-pv-id MakeChannelPrivate, by cr',
-  'public-pv-id MakeChannelPrivate busy, by cr',
-  'private UpdateChannel name, by non',
-  'private UpdateChannel retention, by non',
-  'private ArchiveChannel on, by non',
-  'private ArchiveChannel off, by non',
-].map((cell) => `${cell}: PERMISSION_DENIED FORBIDDEN; recorded: NOT_FOUND CHANNEL_NOT_FOUND`);
-
 // Most calls are refused, and their stack traces would cost much of the CPU time.
 Error.stackTraceLimit = 0;
 // Unlike most files, this one runs long enough for optimized code to pay off.
@@ -85,7 +75,7 @@ describe('permissions in channels', () => {
   for (const role of Object.keys(sessions)) {
     test(`each call has its recorded result on the ${role}`, () => {
       const differences = compare(format(columns[role]), readFileSync(RECORDED, 'utf8'));
-      assert.deepEqual(differences, role === 'follower' ? FOLLOWER_DIFFERENCES : []);
+      assertNone(differences);
     });
 
     test(`ListChannels on the ${role} lists exactly the permissions whose calls take effect`, async () => {
