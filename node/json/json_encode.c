@@ -268,13 +268,24 @@ static bool is_empty_buttons(const ProtobufCFieldDescriptor *field, const Protob
            *(const size_t *)json_member(message, field->quantifier_offset) == 0;
 }
 
+/* The same for a channel, unless its permissions were asked for: then even an empty list has
+ * memory. */
+static bool is_absent_permissions(const ProtobufCFieldDescriptor *field,
+                                  const ProtobufCMessage *message)
+{
+    return message->descriptor == &raftogram__v1__channel__descriptor &&
+           field->offset == offsetof(Raftogram__V1__Channel, permissions) &&
+           *(void *const *)json_member(message, field->offset) == NULL;
+}
+
 static void encode_message(const struct encoder *encoder, const ProtobufCMessage *message)
 {
     const ProtobufCMessageDescriptor *descriptor = message->descriptor;
     bool is_first = true;
     for (unsigned i = 0; i < descriptor->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &descriptor->fields[i];
-        if (is_other_oneof_member(field, message) || is_empty_buttons(field, message)) {
+        if (is_other_oneof_member(field, message) || is_empty_buttons(field, message) ||
+            is_absent_permissions(field, message)) {
             continue;
         }
         append_name(encoder->out, field->name, encoder->names == JSON_NAMES_CAMEL, is_first);

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #define CHANNEL_ROW_BYTES 120 /* of a Channel, besides its texts */
+#define PERMISSION_BYTES 16
 
 struct store_retention channel_retention_of(const Raftogram__V1__Retention *retention)
 {
@@ -123,6 +124,11 @@ static void fill_caller(const struct channel_info *info, const struct conversati
         channel->manager_case = RAFTOGRAM__V1__CHANNEL__MANAGER_IS_MANAGER;
         channel->is_manager = true;
     }
+    if (viewer->wants_permissions) {
+        channel->n_permissions = channel_list_permissions(&facts, &caller, row->permissions);
+        channel->permissions = (char **)unconst((const void *)row->permissions);
+        row->bytes += channel->n_permissions * PERMISSION_BYTES;
+    }
 }
 
 static int fill_row(const struct channel_info *info, struct bytes record,
@@ -161,7 +167,7 @@ static int fill_row(const struct channel_info *info, struct bytes record,
     rc = rc == 0 && conversation.rules != 0 ? fill_policy(&conversation, row) : rc;
     if (rc != 0) {
         channel_row_finish(row);
-    } else if (viewer != NULL && conversation.rules != 0) {
+    } else if (viewer != NULL && (conversation.rules != 0 || viewer->wants_permissions)) {
         fill_caller(info, &conversation, viewer, row);
     }
     return rc;

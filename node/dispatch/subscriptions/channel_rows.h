@@ -4,6 +4,7 @@
 #define RAFTOGRAM_DISPATCH_CHANNEL_ROWS_H
 
 #include "chat/attention/attention_queries.h"
+#include "chat/channels/permissions.h"
 #include "chat/messages/unread.h"
 #include "raftogram/v1/messaging.pb-c.h"
 
@@ -15,6 +16,7 @@ struct channel_row {
     Raftogram__V1__Channel channel;
     Raftogram__V1__Retention retention;
     Raftogram__V1__ChannelPolicy policy;
+    const char *permissions[CHANNEL_ACTION_COUNT];
     char **posters; /* and their texts */
     void *texts;    /* the topic and the members */
     size_t bytes;   /* about what it takes in a response */
@@ -23,6 +25,7 @@ struct channel_row {
 /* For whom a row is. */
 struct channel_viewer {
     const struct access_view *view;
+    bool wants_permissions;
 };
 
 /* `retention` may be NULL. */

@@ -32,6 +32,7 @@ struct dispatch_subscription {
         bool is_joined_only : 1;
         bool is_badges_only : 1;
         bool wants_hidden : 1;
+        bool wants_permissions : 1;
     };
 
     /* The fields below belong to the reader's thread. */

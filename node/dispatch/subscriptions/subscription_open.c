@@ -320,11 +320,13 @@ int dispatch_subscribe(struct dispatch *dispatch, const struct dispatch_caller *
     bool is_joined_only = false;
     bool is_badges_only = false;
     bool wants_hidden = false;
+    bool wants_permissions = false;
     if (is_watcher) {
         Raftogram__V1__WatchChannelsRequest *watch = (void *)request;
         is_joined_only = watch->joined_only != 0;
         is_badges_only = watch->badges_only != 0;
         wants_hidden = watch->with_hidden != 0;
+        wants_permissions = watch->with_permissions != 0;
         (void)may_watch(dispatch, caller, watch, &status);
         texts.channel_id = watch->reader_id;
         texts.cluster_id = watch->prefix;
@@ -347,6 +349,7 @@ int dispatch_subscribe(struct dispatch *dispatch, const struct dispatch_caller *
     subscription->is_joined_only = is_joined_only;
     subscription->is_badges_only = is_badges_only;
     subscription->wants_hidden = wants_hidden;
+    subscription->wants_permissions = wants_permissions;
     subscription->reader = is_watcher ? reader_of_watchers(dispatch) : reader_pick(dispatch);
     if (is_watcher) {
         chat_count_watcher(dispatch->chat,

@@ -146,7 +146,8 @@ static int add_channel(struct draft *draft, const struct channel_info *info,
     const struct reader_state *state = joined != NULL ? &joined->state : NULL;
     int rc = watch_reader_id(draft->watch)[0] != '\0' ? count_unread(draft, state, change) : 0;
     if (rc == 0) {
-        const struct channel_viewer viewer = {&draft->watch->lister.view};
+        const struct channel_viewer viewer = {&draft->watch->lister.view,
+                                              draft->watch->subscription->wants_permissions};
         rc = joined != NULL
                  ? channel_row_load_from(chat, &change->info, buf_bytes(&joined->conversation),
                                          &viewer, &change->row)

@@ -243,7 +243,8 @@ static void respond_rows(struct work *work, int rc)
     response.has_more = rows->has_more;
     struct access_view view;
     (void)access_open_view(work->dispatch, &work->call->caller, AUTH_READ, &view);
-    const struct channel_viewer viewer = {&view};
+    const Raftogram__V1__ListChannelsRequest *request = (const void *)work->call->request;
+    const struct channel_viewer viewer = {&view, request->with_permissions != 0};
     rc = rc == 0 ? add_rows(work, &viewer, rows, rows->count, &response) : rc;
     access_close_view(&view);
     if (rc == 0) {
