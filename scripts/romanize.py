@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints node/dispatch/access/romanized.h from the data of AnyAscii. Needs: pip install anyascii==0.3.3"""
+"""Prints node/dispatch/login/romanized.h from the data of AnyAscii. Needs: pip install anyascii==0.3.3"""
 
 import importlib
 import importlib.metadata

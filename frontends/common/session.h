@@ -5,9 +5,9 @@
 #define RAFTOGRAM_COMMON_SESSION_H
 
 #include "base/pool.h"
-#include "dispatch/access/login.h"
-#include "dispatch/access/sign_on.h"
 #include "dispatch/frontend.h"
+#include "dispatch/login/login.h"
+#include "dispatch/login/sign_on.h"
 #include "net/net.h"
 
 /* What the sessions of one port share. Any thread. */

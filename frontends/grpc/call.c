@@ -3,7 +3,7 @@
 #include "base/errors.h"
 #include "base/references.h"
 #include "common/errand.h"
-#include "dispatch/access/login.h"
+#include "dispatch/login/login.h"
 #include "forwarded.h"
 #include "grpc_internal.h"
 #include "json/json.h"

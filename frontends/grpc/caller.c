@@ -1,5 +1,5 @@
 /* Who calls: the credential of a call is verified before its request is read. */
-#include "dispatch/access/login.h"
+#include "dispatch/login/login.h"
 #include "forwarded.h"
 #include "grpc_internal.h"
 

@@ -1,7 +1,7 @@
 /* Reads x-forwarded-for and x-forwarded-proto from the metadata of a call. */
 #include "forwarded.h"
 
-#include "dispatch/access/login.h"
+#include "dispatch/login/login.h"
 #include "grpc_internal.h"
 
 struct forwarded forwarded_of_call(const struct call *call)

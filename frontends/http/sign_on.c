@@ -1,6 +1,6 @@
 /* Single sign-on in a browser: /login/oidc or /login/connect, then /login/callback. Between the
  * two, the state of a login is in a cookie, so any node can serve the callback. */
-#include "dispatch/access/sign_on.h"
+#include "dispatch/login/sign_on.h"
 
 #include "connect/connect.h"
 #include "http_internal.h"

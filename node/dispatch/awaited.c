@@ -2,8 +2,8 @@
 #include "dispatch/awaited.h"
 
 #include "base/errors.h"
-#include "dispatch/access/standing.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/login/account_status.h"
 
 #include <semaphore.h>
 
@@ -55,7 +55,7 @@ bool awaited_propose(struct dispatch *dispatch, const struct dispatch_call *call
     bool is_done = false;
     if (call != NULL && !buf_failed(command)) {
         access_describe(dispatch, &call->caller, call->method, &described);
-        if (standing_make_guard(dispatch, call->caller.principal, &guard)) {
+        if (account_status_make_guard(dispatch, call->caller.principal, &guard)) {
             command_set_guard(command, &guard);
         }
     }

@@ -1,7 +1,7 @@
 /* Unary calls: from the handler through the node and a reader to the answer. */
 #include "base/errors.h"
-#include "dispatch/access/standing.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/login/account_status.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -135,7 +135,7 @@ static void request_done(struct node_request *request)
         return;
     }
     if (request->kind == NODE_REQUEST_READ && request->outcome == NODE_OK &&
-        standing_is_outdated(work->dispatch, work->call->caller.principal)) {
+        account_status_is_outdated(work->dispatch, work->call->caller.principal)) {
         work_post(work, run_confirmation);
         return;
     }

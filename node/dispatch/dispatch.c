@@ -1,9 +1,9 @@
 /* The life of dispatch. */
 #include "base/check.h"
 #include "base/errors.h"
-#include "dispatch/access/attempts.h"
-#include "dispatch/access/passwords.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/login/attempts.h"
+#include "dispatch/login/passwords.h"
 #include "dispatch/shares.h"
 
 #include <stdlib.h>

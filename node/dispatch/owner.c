@@ -1,8 +1,8 @@
 /* Names who is charged for a call. */
 #include "auth/auth.h"
 #include "base/table_hash.h"
-#include "dispatch/access/attempts.h"
 #include "dispatch/dispatch.h"
+#include "dispatch/login/attempts.h"
 
 #include <string.h>
 

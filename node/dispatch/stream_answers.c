@@ -3,8 +3,8 @@
 #include "base/errors.h"
 #include "base/thread.h"
 #include "base/unconst.h"
-#include "dispatch/access/standing.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/login/account_status.h"
 
 #include <time.h>
 
@@ -27,7 +27,7 @@ static bool is_refused(struct dispatch_stream *stream)
 {
     const struct dispatch_caller *caller = &stream->caller.caller;
     if (stream->refusal.code == DISPATCH_OK &&
-        standing_is_outdated(stream->dispatch, caller->principal)) {
+        account_status_is_outdated(stream->dispatch, caller->principal)) {
         (void)dispatch_authorize(stream->dispatch, caller, stream->method, (struct bytes){0},
                                  &stream->refusal);
     }

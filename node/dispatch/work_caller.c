@@ -1,8 +1,8 @@
 /* The caller of a unary call: its permission, and how its command names it to the leader. */
 #include "base/errors.h"
 #include "dispatch/access/events.h"
-#include "dispatch/access/standing.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/login/account_status.h"
 
 #include <string.h>
 
@@ -108,7 +108,7 @@ static bool add_guard(struct work *work)
 {
     struct command_guard guard;
     if (work->request.kind != NODE_REQUEST_COMMAND ||
-        !standing_make_guard(work->dispatch, work->call->caller.principal, &guard)) {
+        !account_status_make_guard(work->dispatch, work->call->caller.principal, &guard)) {
         return true;
     }
     if (work->chain_as_of != NULL) {

@@ -16,7 +16,7 @@
 #define SECOND_FACTOR_INNER_BYTES_MAX ACCOUNT_CHANGE_BYTES_MAX
 #define SECOND_FACTOR_CHANGE_BYTES_MAX (SECOND_FACTOR_INNER_BYTES_MAX + 1024)
 
-/* As for passwords (dispatch/access/attempts.h). Stored commands depend on these. */
+/* As for passwords (dispatch/login/attempts.h). Stored commands depend on these. */
 #define SECOND_FACTOR_FAILURES_FREE 10
 #define SECOND_FACTOR_BLOCK_MIN_MS 1000
 #define SECOND_FACTOR_BLOCK_MAX_MS 900000

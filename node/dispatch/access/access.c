@@ -4,9 +4,9 @@
 #include "base/errors.h"
 #include "base/text.h"
 #include "dispatch/access/apps.h"
-#include "dispatch/access/standing.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/fields.h"
+#include "dispatch/login/account_status.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -80,7 +80,8 @@ static enum auth_result find_principal(struct question *question)
     if (principal == NULL) {
         return AUTH_TOKEN_MISSING;
     }
-    return standing_recheck(question->dispatch, question->rules, principal, &question->principal);
+    return account_status_recheck(question->dispatch, question->rules, principal,
+                                  &question->principal);
 }
 
 /* False: the caller is not known, and `status` says why. Owes close_question() in both cases. */
@@ -396,10 +397,11 @@ bool access_is_granted(struct dispatch *dispatch, const struct dispatch_caller *
     }
     struct auth_rules *rules = auth_acquire(dispatch->options.auth);
     struct principal *principal = NULL;
-    bool is_granted = auth_is_required(rules) &&
-                      standing_recheck(dispatch, rules, caller->principal, &principal) == AUTH_OK &&
-                      !principal->standing.is_restricted &&
-                      auth_authorize(rules, principal, right, target) == AUTH_ALLOWED;
+    bool is_granted =
+        auth_is_required(rules) &&
+        account_status_recheck(dispatch, rules, caller->principal, &principal) == AUTH_OK &&
+        !principal->standing.is_restricted &&
+        auth_authorize(rules, principal, right, target) == AUTH_ALLOWED;
     principal_drop(principal);
     auth_release(rules);
     return is_granted;
@@ -417,7 +419,7 @@ bool access_open_view(struct dispatch *dispatch, const struct dispatch_caller *c
         return false;
     }
     if (caller->principal != NULL) {
-        (void)standing_recheck(dispatch, out->rules, caller->principal, &out->principal);
+        (void)account_status_recheck(dispatch, out->rules, caller->principal, &out->principal);
     }
     if (out->principal != NULL && out->principal->standing.is_restricted) {
         principal_drop(out->principal);

@@ -1,8 +1,8 @@
 /* What the roles of a caller allow, for a page that shows only that. */
 #include "auth/guest.h"
 #include "dispatch/access/apps.h"
-#include "dispatch/access/login.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/login/login.h"
 #include "json/json.h"
 
 /* The words of the configuration (auth.roles). */

@@ -5,9 +5,9 @@
 #include "chat/accounts/account_queries.h"
 #include "dispatch/access/events.h"
 #include "dispatch/access/sender_claims.h"
-#include "dispatch/access/standing.h"
 #include "dispatch/command_rows.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/login/account_status.h"
 #include "phalanx/consensus.pb-c.h"
 #include "json/json.h"
 
@@ -32,18 +32,21 @@ void access_describe(struct dispatch *dispatch, const struct dispatch_caller *ca
 
 /* ---- the leader ---- */
 
-enum node_outcome trial_check_channel(const struct trial *trial, const struct command *message)
+enum node_outcome leader_check_channel(const struct leader_check *trial,
+                                       const struct command *message)
 {
     struct claims claims = claims_read(message);
-    claims.names_other = message->author_id.size > 0 && !trial_is_caller(trial, message->author_id);
-    return trial_check_claims(trial, message->channel_id, claims);
+    claims.names_other =
+        message->author_id.size > 0 && !leader_check_is_caller(trial, message->author_id);
+    return leader_check_claims(trial, message->channel_id, claims);
 }
 
-enum node_outcome trial_check_target(const struct trial *trial, const struct command *command)
+enum node_outcome leader_check_target(const struct leader_check *trial,
+                                      const struct command *command)
 {
     const uint32_t right = trial->method->right;
     if ((right & AUTH_KV_RIGHTS) == 0) {
-        return trial_check_channel(trial, command);
+        return leader_check_channel(trial, command);
     }
     return command->author_id.size == 0 && auth_authorize(trial->rules, trial->principal, right,
                                                           command->key) == AUTH_ALLOWED
@@ -51,12 +54,12 @@ enum node_outcome trial_check_target(const struct trial *trial, const struct com
                : NODE_FORBIDDEN;
 }
 
-bool trial_has_rights(const struct trial *trial, uint32_t rights)
+bool leader_check_has_rights(const struct leader_check *trial, uint32_t rights)
 {
     return (auth_cluster_rights(trial->rules, trial->principal) & rights) == rights;
 }
 
-bool trial_is_caller(const struct trial *trial, struct bytes user_id)
+bool leader_check_is_caller(const struct leader_check *trial, struct bytes user_id)
 {
     return bytes_equal(user_id, bytes_of_text(trial->principal->subject));
 }
@@ -83,7 +86,7 @@ static bool lacks_guard(struct dispatch *dispatch, struct auth_rules *rules,
     if (command->guard.as_of != 0 || !chat_has_accounts(dispatch->chat)) {
         return false;
     }
-    enum auth_result result = standing_recheck(dispatch, rules, principal, &checked);
+    enum auth_result result = account_status_recheck(dispatch, rules, principal, &checked);
     principal_drop(checked);
     return result != AUTH_OK;
 }
@@ -102,7 +105,7 @@ static struct principal *read_caller(struct dispatch *dispatch, struct auth_rule
     }
     (void)auth_from_forward(rules, bytes_of_text(caller->subject), roles, caller->n_roles,
                             &principal);
-    if (principal != NULL && standing_find_forwarded(dispatch, rules, &principal) != 0) {
+    if (principal != NULL && account_status_find_forwarded(dispatch, rules, &principal) != 0) {
         principal_drop(principal);
         return NULL;
     }
@@ -111,7 +114,7 @@ static struct principal *read_caller(struct dispatch *dispatch, struct auth_rule
 
 /* A follower that still takes a former guest for one names no roles. After FORBIDDEN it catches up
  * and decides again. */
-static bool may_lack_roles(const struct trial *trial, const struct command *command)
+static bool may_lack_roles(const struct leader_check *trial, const struct command *command)
 {
     return trial->principal != NULL && trial->principal->role_count == 0 &&
            command->guard.as_of != 0 &&
@@ -121,14 +124,15 @@ static bool may_lack_roles(const struct trial *trial, const struct command *comm
 
 /* The follower may not have reloaded auth.accounts.second_factor yet. A post to a hook has no
  * credential of the person for whom it acts. */
-static bool lacks_factor(const struct trial *trial, struct auth_rules *rules,
+static bool lacks_factor(const struct leader_check *trial, struct auth_rules *rules,
                          const struct command *command)
 {
     static const struct principal restricted = {.standing.is_restricted = true};
     return auth_accounts_of(rules)->second_factor != AUTH_SECOND_FACTOR_OPTIONAL &&
            trial->principal != NULL && !trial->method->is_open &&
            access_is_restricted(&restricted, trial->method) &&
-           standing_restricts_guard(trial->dispatch, rules, trial->principal, &command->guard);
+           account_status_restricts_guard(trial->dispatch, rules, trial->principal,
+                                          &command->guard);
 }
 
 static enum node_outcome judge(struct dispatch *dispatch, struct auth_rules *rules,
@@ -136,7 +140,7 @@ static enum node_outcome judge(struct dispatch *dispatch, struct auth_rules *rul
                                struct buf *event)
 {
     struct command command;
-    struct trial trial = {
+    struct leader_check trial = {
         .dispatch = dispatch, .rules = rules, .method = dispatch_method_by_name(caller->method)};
     if (command_decode(encoded, &command) != 0) {
         return NODE_FORBIDDEN;

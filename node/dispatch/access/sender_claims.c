@@ -137,28 +137,28 @@ static uint32_t find_unused(struct chat *chat, struct bytes id, struct claims cl
 }
 
 /* Membership is for apply to decide. */
-enum node_outcome trial_check_claims(const struct trial *trial, struct bytes channel_id,
-                                     struct claims claims)
+enum node_outcome leader_check_claims(const struct leader_check *leader, struct bytes channel_id,
+                                      struct claims claims)
 {
-    const struct dispatch_method *method = trial->method;
+    const struct dispatch_method *method = leader->method;
     const uint32_t needed =
         (claims.may_be_private ? 0 : channel_action_grants(method->row->action)) |
         (claims.names_other ? GRANT_SEND_AS : 0);
     const uint32_t lacking = (claims.grants | needed) &
-                             ~channel_access_grants(trial->rules, trial->principal, channel_id);
+                             ~channel_access_grants(leader->rules, leader->principal, channel_id);
     if ((lacking & GRANTS_OF_OUTSIDERS) != 0 ||
-        sender_has_no_channel(trial->dispatch, trial->principal, claims)) {
+        sender_has_no_channel(leader->dispatch, leader->principal, claims)) {
         return NODE_FORBIDDEN;
     }
     if (claims.is_not_public) {
         return NODE_OK;
     }
     const enum auth_decision decision =
-        auth_authorize(trial->rules, trial->principal, method->right, channel_id);
+        auth_authorize(leader->rules, leader->principal, method->right, channel_id);
     if (decision != AUTH_ALLOWED) {
         return decision == AUTH_HIDDEN ? NODE_HIDDEN : NODE_FORBIDDEN;
     }
-    return lacking == 0 || (lacking & ~find_unused(trial->dispatch->chat, channel_id, claims)) == 0
+    return lacking == 0 || (lacking & ~find_unused(leader->dispatch->chat, channel_id, claims)) == 0
                ? NODE_OK
                : NODE_FORBIDDEN;
 }

@@ -25,7 +25,7 @@ bool sender_has_no_channel(struct dispatch *dispatch, struct principal *sender,
                            struct claims claims);
 
 /* The leader's check of the method's permission, and that its own roles grant what is stated. */
-enum node_outcome trial_check_claims(const struct trial *trial, struct bytes channel_id,
-                                     struct claims claims);
+enum node_outcome leader_check_claims(const struct leader_check *leader, struct bytes channel_id,
+                                      struct claims claims);
 
 #endif

@@ -3,7 +3,7 @@
  * changed account, or the expiry of the credential. */
 #include "base/check.h"
 #include "base/unconst.h"
-#include "dispatch/access/standing.h"
+#include "dispatch/login/account_status.h"
 #include "dispatch/subscriptions/watch.h"
 
 /* False: `status` says why all subscriptions have to end. */
@@ -50,7 +50,7 @@ static void queue_outdated(struct reader *reader)
         link = link->next;
         pthread_mutex_lock(&subscription->lock);
         bool is_outdated =
-            standing_is_outdated(reader->dispatch, subscription->caller.caller.principal);
+            account_status_is_outdated(reader->dispatch, subscription->caller.caller.principal);
         pthread_mutex_unlock(&subscription->lock);
         if (is_outdated) {
             subscription_check_soon(subscription);

@@ -2,7 +2,7 @@
  * frontend has asked for it. */
 #include "base/errors.h"
 #include "dispatch/access/moved.h"
-#include "dispatch/access/standing.h"
+#include "dispatch/login/account_status.h"
 #include "dispatch/subscriptions/watch.h"
 
 /* A write to a socket costs as much as dozens of messages in it. So when a channel with many
@@ -302,8 +302,8 @@ static void serve_changes(struct dispatch_subscription *subscription)
 static bool defer_for_check(struct dispatch_subscription *subscription)
 {
     pthread_mutex_lock(&subscription->lock);
-    const bool is_outdated =
-        standing_is_outdated(subscription->reader->dispatch, subscription->caller.caller.principal);
+    const bool is_outdated = account_status_is_outdated(subscription->reader->dispatch,
+                                                        subscription->caller.caller.principal);
     if (is_outdated) {
         hub_make_ready(&subscription->hub);
     }

@@ -7,8 +7,8 @@
 #include "base/text_file.h"
 #include "chat/accounts/account_command.h"
 #include "chat/mail/mail.h"
-#include "dispatch/access/standing.h"
 #include "dispatch/handler.h"
+#include "dispatch/login/account_status.h"
 #include "services/accounts/accounts.h"
 #include "services/accounts/skeleton.h"
 #include "services/mail/mail.h"
@@ -291,7 +291,7 @@ void accounts_mark_factor(const struct work *work, const struct account *account
                           struct user_row *row)
 {
     struct auth_rules *rules = auth_acquire(work->dispatch->options.auth);
-    row->user.needs_second_factor = standing_needs_factor(rules, account);
+    row->user.needs_second_factor = account_status_needs_factor(rules, account);
     auth_release(rules);
 }
 

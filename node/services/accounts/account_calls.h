@@ -2,10 +2,10 @@
 #ifndef RAFTOGRAM_SERVICES_ACCOUNT_CALLS_H
 #define RAFTOGRAM_SERVICES_ACCOUNT_CALLS_H
 
-#include "dispatch/access/account_fields.h"
 #include "dispatch/access/catch_up.h"
-#include "dispatch/access/passwords.h"
 #include "dispatch/handler.h"
+#include "dispatch/login/account_fields.h"
+#include "dispatch/login/passwords.h"
 #include "raftogram/v1/accounts.pb-c.h"
 #include "services/accounts/accounts.h"
 #include "services/accounts/directory.h"

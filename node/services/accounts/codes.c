@@ -2,8 +2,8 @@
 #include "base/errors.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/second_factor/second_factor.h"
-#include "dispatch/access/attempts.h"
 #include "dispatch/handler.h"
+#include "dispatch/login/attempts.h"
 #include "services/accounts/accounts.h"
 
 #include <assert.h>

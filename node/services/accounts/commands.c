@@ -24,9 +24,10 @@ static bool needs_admin(const struct account_change *change)
 
 /* The keys that find an account matter only to an identity that has none yet, so other logins go on
  * while a change of them reaches the nodes. */
-static bool enrols_by_other_rules(const struct trial *trial, const struct account_change *change)
+static bool enrols_by_other_rules(const struct leader_check *leader,
+                                  const struct account_change *change)
 {
-    const struct auth_oidc *oidc = &auth_accounts_of(trial->rules)->oidc;
+    const struct auth_oidc *oidc = &auth_accounts_of(leader->rules)->oidc;
     bool may_claim = (change->options & ACCOUNT_WITH_CLAIM) != 0;
     if ((change->email.size == 0 || may_claim == oidc->links_verified_email) &&
         change->previous.size <= oidc->previous_issuer_count * ACCOUNT_HASH_BYTES) {
@@ -34,36 +35,38 @@ static bool enrols_by_other_rules(const struct trial *trial, const struct accoun
     }
     struct buf memory = {0};
     struct account account;
-    int rc = chat_find_external(trial->dispatch->chat, change->proof.data, &memory, &account);
+    int rc = chat_find_external(leader->dispatch->chat, change->proof.data, &memory, &account);
     buf_finish(&memory);
     return rc != 0;
 }
 
 /* Only an extended change creates a token for an account with single sign-on. */
-static bool exceeds_token_lifetime(const struct trial *trial, const struct account_change *change)
+static bool exceeds_token_lifetime(const struct leader_check *leader,
+                                   const struct account_change *change)
 {
-    uint64_t lifetime_ms = auth_accounts_of(trial->rules)->oidc.token_lifetime_ns / NS_PER_MS;
+    uint64_t lifetime_ms = auth_accounts_of(leader->rules)->oidc.token_lifetime_ns / NS_PER_MS;
     return change->operation == ACCOUNT_CREATE_TOKEN && change->is_extended &&
            bytes_equal(change->actor, change->user_id) &&
            (change->ttl_ms == 0 || change->ttl_ms > lifetime_ms);
 }
 
 /* The follower has verified the password, or the provider's word. */
-static enum node_outcome check_account(const struct trial *trial, const struct command *command)
+static enum node_outcome check_account(const struct leader_check *leader,
+                                       const struct command *command)
 {
     struct account_change change;
-    if (!auth_accounts_of(trial->rules)->is_enabled ||
-        command_read_account(command, &change) != 0 || exceeds_token_lifetime(trial, &change) ||
-        (change.operation == ACCOUNT_ENROL && enrols_by_other_rules(trial, &change)) ||
-        chat_refuses_newcomer(trial->dispatch->chat, &change)) {
+    if (!auth_accounts_of(leader->rules)->is_enabled ||
+        command_read_account(command, &change) != 0 || exceeds_token_lifetime(leader, &change) ||
+        (change.operation == ACCOUNT_ENROL && enrols_by_other_rules(leader, &change)) ||
+        chat_refuses_newcomer(leader->dispatch->chat, &change)) {
         return NODE_FORBIDDEN;
     }
     if (change.operation == ACCOUNT_REGISTER || change.operation == ACCOUNT_LOGIN ||
         change.operation == ACCOUNT_ENROL || change.operation == ACCOUNT_CONNECT) {
         return NODE_OK;
     }
-    bool is_allowed =
-        trial->principal != NULL && (!needs_admin(&change) || trial_has_rights(trial, AUTH_USERS));
+    bool is_allowed = leader->principal != NULL &&
+                      (!needs_admin(&change) || leader_check_has_rights(leader, AUTH_USERS));
     return is_allowed ? NODE_OK : NODE_FORBIDDEN;
 }
 
@@ -75,9 +78,10 @@ static bool is_recount(const struct command *command)
            change.operation != SHARE_DELETE_FILES;
 }
 
-static enum node_outcome check_shares(const struct trial *trial, const struct command *command)
+static enum node_outcome check_shares(const struct leader_check *leader,
+                                      const struct command *command)
 {
-    return trial_has_rights(trial, AUTH_USERS) ? NODE_OK : NODE_FORBIDDEN;
+    return leader_check_has_rights(leader, AUTH_USERS) ? NODE_OK : NODE_FORBIDDEN;
 }
 
 const struct command_rule accounts_rules[] = {

@@ -1,7 +1,7 @@
 /* SetGuest, and the fields of CreateInvite that are about guests and channels. */
 #include "base/errors.h"
 #include "chat/attention/attention_queries.h"
-#include "dispatch/access/standing.h"
+#include "dispatch/login/account_status.h"
 #include "services/accounts/account_calls.h"
 
 #include <stdio.h>
@@ -137,8 +137,9 @@ static int open_survey(struct account_work *task, struct survey *survey)
     struct account account;
     int rc = chat_find_account(chat, id, &memory, &account);
     if (rc == 0 && !account_is_guest(&account)) {
-        rc = auth_from_account(task->rules, id, standing_role_bits(task->rules, account.roles),
-                               PRINCIPAL_NEVER, &survey->person);
+        rc =
+            auth_from_account(task->rules, id, account_status_role_bits(task->rules, account.roles),
+                              PRINCIPAL_NEVER, &survey->person);
         rc = rc == 0 ? chat_find_reader(chat, id, true, &survey->reader) : rc;
     }
     buf_finish(&memory);

@@ -5,8 +5,8 @@
 #include "base/table_hash.h"
 #include "base/text_file.h"
 #include "base/unconst.h"
-#include "dispatch/access/standing.h"
 #include "dispatch/handler.h"
+#include "dispatch/login/account_status.h"
 #include "services/accounts/account_calls.h"
 #include "services/mail/mail.h"
 
@@ -184,7 +184,7 @@ static int check_creator(struct account_work *task, const struct account_token *
     uint64_t roles = 0;
     int rc = chat_find_account(task->work->dispatch->chat, invite->owner, &memory, &creator);
     if (rc == 0) {
-        roles = standing_role_bits(task->rules, creator.roles);
+        roles = account_status_role_bits(task->rules, creator.roles);
     } else if (invite->is_owner_configured != 0) {
         (void)auth_find_name(task->rules, invite->owner, &roles);
     } else {
@@ -462,7 +462,7 @@ static void connect_identity_verify(struct password_job *job)
     }
 }
 
-/* The ticket names its account, whose record has its hash (dispatch/access/enrol.c). */
+/* The ticket names its account, whose record has its hash (dispatch/login/enrol.c). */
 static bool take_ticket(struct account_work *task)
 {
     if (auth_create_secret(TICKET_PREFIX, &task->secret) != 0) {

@@ -3,8 +3,8 @@
 #include "base/hex.h"
 #include "base/text_file.h"
 #include "base/unconst.h"
-#include "dispatch/access/standing.h"
 #include "dispatch/handler.h"
+#include "dispatch/login/account_status.h"
 #include "services/accounts/account_calls.h"
 #include "services/accounts/accounts.h"
 #include "services/mail/mail.h"
@@ -25,7 +25,7 @@ static void create_invite_check(struct catch_up *catch_up, const struct dispatch
     struct account account;
     (void)status; /* the command then fails as well */
     int rc = chat_find_account(task->work->dispatch->chat, task->change.actor, &memory, &account);
-    bool is_admin = rc == 0 && (standing_role_bits(task->rules, account.roles) &
+    bool is_admin = rc == 0 && (account_status_role_bits(task->rules, account.roles) &
                                 auth_roles_with(task->rules, AUTH_USERS)) != 0;
     buf_finish(&memory);
     if (is_admin) {

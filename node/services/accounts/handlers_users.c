@@ -1,9 +1,9 @@
 /* Finding, creating and administering accounts. */
 #include "base/errors.h"
 #include "base/unconst.h"
-#include "dispatch/access/readable_id.h"
-#include "dispatch/access/standing.h"
 #include "dispatch/handler.h"
+#include "dispatch/login/account_status.h"
+#include "dispatch/login/readable_id.h"
 #include "services/accounts/account_calls.h"
 #include "services/accounts/accounts.h"
 #include "services/guests/guests.h"
@@ -447,9 +447,9 @@ static bool link_identity_prepare(struct work *work)
         return work_refuse_field(work, "INVALID_FIELD",
                                  "subject must be 1 to 255 bytes without control characters");
     }
-    standing_hash_identity(auth_accounts_of(task->rules)->oidc.issuer, request->subject,
-                           task->proof);
-    standing_hash_previous(task->rules, request->subject, &task->previous);
+    account_status_hash_identity(auth_accounts_of(task->rules)->oidc.issuer, request->subject,
+                                 task->proof);
+    account_status_hash_previous(task->rules, request->subject, &task->previous);
     task->change.proof = (struct bytes){task->proof, sizeof(task->proof)};
     return accounts_encode(task);
 }

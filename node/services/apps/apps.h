@@ -7,8 +7,10 @@
 extern const struct service apps_service;
 
 /* The rule of a COMMAND_APPS. */
-enum node_outcome apps_check_change(const struct trial *trial, const struct command *command);
+enum node_outcome apps_check_change(const struct leader_check *leader,
+                                    const struct command *command);
 /* The rule of a COMMAND_INTERACTION. */
-enum node_outcome apps_check_interaction(const struct trial *trial, const struct command *command);
+enum node_outcome apps_check_interaction(const struct leader_check *leader,
+                                         const struct command *command);
 
 #endif

@@ -153,13 +153,14 @@ static bool set_event(const struct command *command, struct admin_event *out)
 }
 
 /* Whether the bot is an app is for apply to decide. */
-enum node_outcome apps_check_change(const struct trial *trial, const struct command *command)
+enum node_outcome apps_check_change(const struct leader_check *leader,
+                                    const struct command *command)
 {
     struct app_change change;
-    return auth_accounts_of(trial->rules)->is_enabled &&
+    return auth_accounts_of(leader->rules)->is_enabled &&
                    app_change_decode(command->value, &change) == 0 &&
-                   (change.is_by_admin != 0 ? trial_has_rights(trial, AUTH_USERS)
-                                            : trial_is_caller(trial, change.bot_id))
+                   (change.is_by_admin != 0 ? leader_check_has_rights(leader, AUTH_USERS)
+                                            : leader_check_is_caller(leader, change.bot_id))
                ? NODE_OK
                : NODE_FORBIDDEN;
 }

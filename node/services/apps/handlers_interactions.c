@@ -115,16 +115,17 @@ static void respond(struct work *work)
 }
 
 /* The method decides the permission, so it must be the one for this kind of interaction. */
-enum node_outcome apps_check_interaction(const struct trial *trial, const struct command *command)
+enum node_outcome apps_check_interaction(const struct leader_check *leader,
+                                         const struct command *command)
 {
     struct interaction interaction;
     if (interaction_decode(command->value, &interaction) != 0 ||
-        !trial_is_caller(trial, interaction.user_id) ||
-        trial->method->id !=
+        !leader_check_is_caller(leader, interaction.user_id) ||
+        leader->method->id !=
             (interaction.command.size > 0 ? DISPATCH_RUN_COMMAND : DISPATCH_PRESS_BUTTON)) {
         return NODE_FORBIDDEN;
     }
-    return trial_check_claims(trial, interaction.channel_id, claims_unpack(interaction.reach));
+    return leader_check_claims(leader, interaction.channel_id, claims_unpack(interaction.reach));
 }
 
 const struct method_row apps_interaction_methods[] = {

@@ -2,22 +2,24 @@
 #include "chat/attention/join_change.h"
 #include "dispatch/access/sender_claims.h"
 
-static enum node_outcome check_preference(const struct trial *trial, const struct command *command)
+static enum node_outcome check_preference(const struct leader_check *leader,
+                                          const struct command *command)
 {
-    return trial_is_caller(trial, command->author_id) ? NODE_OK : NODE_FORBIDDEN;
+    return leader_check_is_caller(leader, command->author_id) ? NODE_OK : NODE_FORBIDDEN;
 }
 
-static enum node_outcome check_joins(const struct trial *trial, const struct command *command)
+static enum node_outcome check_joins(const struct leader_check *leader,
+                                     const struct command *command)
 {
     struct join_change change;
     if (join_change_decode(command->value, &change) != 0) {
         return NODE_FORBIDDEN;
     }
-    return trial_check_claims(trial, change.channel_id, claims_read_joins(&change));
+    return leader_check_claims(leader, change.channel_id, claims_read_joins(&change));
 }
 
 const struct command_rule attention_rules[] = {
-    {COMMAND_ATTEND, .check = trial_check_target},
+    {COMMAND_ATTEND, .check = leader_check_target},
     {COMMAND_CHANGE_JOINS, .check = check_joins},
     {COMMAND_SET_PREFERENCE, .check = check_preference},
     {0},

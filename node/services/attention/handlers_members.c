@@ -5,7 +5,7 @@
 #include "chat/attention/joined_readers.h"
 #include "chat/messages/records.h"
 #include "dispatch/access/sender_claims.h"
-#include "dispatch/access/standing.h"
+#include "dispatch/login/account_status.h"
 #include "services/attention/attend.h"
 #include "services/attention/attention.h"
 
@@ -34,9 +34,9 @@ static bool check_readers(struct work *work, const struct join_change *change)
     for (struct bytes id; status->code == DISPATCH_OK && account_list_next(&list, &id);) {
         struct principal *person = NULL;
         const enum auth_result result =
-            account_is_id(id)
-                ? standing_find_subject(work->dispatch, rules, id, true, (struct bytes){0}, &person)
-                : AUTH_TOKEN_INVALID;
+            account_is_id(id) ? account_status_find_subject(work->dispatch, rules, id, true,
+                                                            (struct bytes){0}, &person)
+                              : AUTH_TOKEN_INVALID;
         if (result == AUTH_NO_MEMORY) {
             dispatch_status_of_error(ERR_NOMEM, status);
         } else if (result == AUTH_USER_DISABLED ||

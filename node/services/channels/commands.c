@@ -4,27 +4,29 @@
 #include "dispatch/command_rows.h"
 
 /* An app may open direct channels, and create no others. */
-static enum node_outcome check_creation(const struct trial *trial, const struct command *command)
+static enum node_outcome check_creation(const struct leader_check *leader,
+                                        const struct command *command)
 {
-    const enum node_outcome outcome = trial_check_target(trial, command);
+    const enum node_outcome outcome = leader_check_target(leader, command);
     return outcome != NODE_OK && (command->flags & CONVERSATION_IS_DIRECT) != 0 &&
                    command->reach == 0 &&
-                   access_admits_app(trial->dispatch, trial->rules, trial->principal, trial->method)
+                   access_admits_app(leader->dispatch, leader->rules, leader->principal,
+                                     leader->method)
                ? NODE_OK
                : outcome;
 }
 
 /* TRIM_CHANNELS has no rule: only the leader proposes it. */
 const struct command_rule channels_rules[] = {
-    {COMMAND_CREATE_CHANNEL, .check = trial_check_target},
-    {COMMAND_UPDATE_CHANNEL, .check = trial_check_target},
-    {COMMAND_PURGE_CHANNEL, .check = trial_check_target},
-    {COMMAND_DELETE_CHANNEL, .check = trial_check_target},
+    {COMMAND_CREATE_CHANNEL, .check = leader_check_target},
+    {COMMAND_UPDATE_CHANNEL, .check = leader_check_target},
+    {COMMAND_PURGE_CHANNEL, .check = leader_check_target},
+    {COMMAND_DELETE_CHANNEL, .check = leader_check_target},
     {COMMAND_CREATE_PRIVATE, .check = check_creation},
-    {COMMAND_ADD_MEMBERS, .check = trial_check_target},
-    {COMMAND_REMOVE_MEMBER, .check = trial_check_target},
-    {COMMAND_SET_OWNER, .check = trial_check_target},
-    {COMMAND_SET_TOPIC, .check = trial_check_target},
+    {COMMAND_ADD_MEMBERS, .check = leader_check_target},
+    {COMMAND_REMOVE_MEMBER, .check = leader_check_target},
+    {COMMAND_SET_OWNER, .check = leader_check_target},
+    {COMMAND_SET_TOPIC, .check = leader_check_target},
     {0},
 };
 

@@ -12,13 +12,14 @@ static bool only_checks_marker(const struct command *command)
            change.operation == FILE_CHECK_MARKER && change.tag.size == 0;
 }
 
-static enum node_outcome check(const struct trial *trial, const struct command *command)
+static enum node_outcome check(const struct leader_check *leader, const struct command *command)
 {
     if (command->attempt != 0) {
-        return upload_may_be_unbound(trial->dispatch, trial->principal) ? NODE_OK : NODE_FORBIDDEN;
+        return upload_may_be_unbound(leader->dispatch, leader->principal) ? NODE_OK
+                                                                          : NODE_FORBIDDEN;
     }
-    return command->is_import ? import_check_command(trial, command)
-                              : trial_check_target(trial, command);
+    return command->is_import ? import_check_command(leader, command)
+                              : leader_check_target(leader, command);
 }
 
 const struct command_rule files_rules[] = {

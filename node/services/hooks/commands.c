@@ -3,7 +3,8 @@
 #include "services/hooks/hook_access.h"
 
 /* An adoption needs what creating the hook would, and that depends on its kind. */
-static enum node_outcome check_adoption(const struct trial *trial, const struct command *command,
+static enum node_outcome check_adoption(const struct leader_check *leader,
+                                        const struct command *command,
                                         const struct hook_change *change)
 {
     struct claims claims = claims_read(command);
@@ -11,21 +12,21 @@ static enum node_outcome check_adoption(const struct trial *trial, const struct 
     if (RECORD_DECODE(hook_record, change->data, &hook) == 0) {
         claims.grants |= channel_action_grants(hook_action_of(hook.kind));
     }
-    return trial_check_claims(trial, command->channel_id, claims);
+    return leader_check_claims(leader, command->channel_id, claims);
 }
 
-static enum node_outcome check(const struct trial *trial, const struct command *command)
+static enum node_outcome check(const struct leader_check *leader, const struct command *command)
 {
     struct hook_change change;
     if (hook_change_decode(command->value, &change) == 0) {
-        if (change.operation == HOOK_DELETE && trial_has_rights(trial, AUTH_USERS)) {
+        if (change.operation == HOOK_DELETE && leader_check_has_rights(leader, AUTH_USERS)) {
             return NODE_OK;
         }
         if (change.operation == HOOK_ADOPT) {
-            return check_adoption(trial, command, &change);
+            return check_adoption(leader, command, &change);
         }
     }
-    return trial_check_target(trial, command);
+    return leader_check_target(leader, command);
 }
 
 const struct command_rule hooks_rules[] = {

@@ -3,8 +3,8 @@
 
 #include "base/errors.h"
 #include "chat/messages/records.h"
-#include "dispatch/access/standing.h"
 #include "dispatch/handler.h"
+#include "dispatch/login/account_status.h"
 
 static int find_creator(struct dispatch *dispatch, const struct hook *hook, struct principal **out)
 {
@@ -12,8 +12,8 @@ static int find_creator(struct dispatch *dispatch, const struct hook *hook, stru
         return 0;
     }
     struct auth_rules *rules = auth_acquire(dispatch->options.auth);
-    enum auth_result result = standing_find_subject(dispatch, rules, hook->creator,
-                                                    hook->has_account != 0, hook->roles, out);
+    enum auth_result result = account_status_find_subject(dispatch, rules, hook->creator,
+                                                          hook->has_account != 0, hook->roles, out);
     auth_release(rules);
     if (result == AUTH_OK) {
         return 0;

@@ -2,10 +2,11 @@
 #include "dispatch/access/sender_claims.h"
 #include "services/import/import.h"
 
-enum node_outcome import_check_command(const struct trial *trial, const struct command *command)
+enum node_outcome import_check_command(const struct leader_check *leader,
+                                       const struct command *command)
 {
     const uint32_t needed = AUTH_USERS | claims_read(command).grants;
-    return auth_accounts_of(trial->rules)->is_enabled && trial_has_rights(trial, needed)
+    return auth_accounts_of(leader->rules)->is_enabled && leader_check_has_rights(leader, needed)
                ? NODE_OK
                : NODE_FORBIDDEN;
 }

@@ -4,11 +4,12 @@
 
 #include "driver/node.h"
 
-struct trial;
+struct leader_check;
 
 extern const struct service import_service;
 
 /* The leader's check of a forwarded command of an import, which may also be an upload. */
-enum node_outcome import_check_command(const struct trial *trial, const struct command *command);
+enum node_outcome import_check_command(const struct leader_check *leader,
+                                       const struct command *command);
 
 #endif

@@ -3,13 +3,14 @@
 #include "dispatch/command_rows.h"
 
 /* The follower has checked the password or the code, and apply does so again. */
-static enum node_outcome check(const struct trial *trial, const struct command *command)
+static enum node_outcome check(const struct leader_check *leader, const struct command *command)
 {
     struct mail_change change;
-    const bool is_allowed = auth_accounts_of(trial->rules)->is_enabled &&
-                            mail_change_decode(command->value, &change) == 0 &&
-                            (change.operation == MAIL_CONFIRM_EMAIL ||
-                             (trial->principal != NULL && trial_is_caller(trial, change.user_id)));
+    const bool is_allowed =
+        auth_accounts_of(leader->rules)->is_enabled &&
+        mail_change_decode(command->value, &change) == 0 &&
+        (change.operation == MAIL_CONFIRM_EMAIL ||
+         (leader->principal != NULL && leader_check_is_caller(leader, change.user_id)));
     return is_allowed ? NODE_OK : NODE_FORBIDDEN;
 }
 

@@ -5,7 +5,7 @@
 #include "chat/accounts/account_queries.h"
 #include "chat/mail/mail.h"
 #include "chat/records/record_queries.h"
-#include "dispatch/access/account_fields.h"
+#include "dispatch/login/account_fields.h"
 #include "raftogram/v1/accounts.pb-c.h"
 #include "services/mail/letters.h"
 #include "services/mail/proposals.h"

@@ -2,7 +2,7 @@
 #include "base/text_file.h"
 #include "chat/mail/mail.h"
 #include "chat/records/record_queries.h"
-#include "dispatch/access/account_fields.h"
+#include "dispatch/login/account_fields.h"
 #include "raftogram/v1/accounts.pb-c.h"
 #include "services/agreement/agreement.h"
 #include "services/mail/awaited.h"

@@ -7,7 +7,7 @@
 #include "chat/make_private/move.h"
 #include "chat/messages/records.h"
 #include "dispatch/access/sender_claims.h"
-#include "dispatch/access/standing.h"
+#include "dispatch/login/account_status.h"
 #include "dispatch/subscriptions/channel_rows.h"
 
 #include <stdlib.h>
@@ -93,8 +93,8 @@ static int check_reader(struct work *work, struct auth_rules *rules, struct byte
     }
     const bool has_account = rc == 0;
     const bool is_configured = !has_account && auth_find_name(rules, id, &role_bits);
-    const enum auth_result result =
-        standing_find_subject(work->dispatch, rules, id, has_account, (struct bytes){0}, &person);
+    const enum auth_result result = account_status_find_subject(
+        work->dispatch, rules, id, has_account, (struct bytes){0}, &person);
     rc = result == AUTH_OK ? 0 : result == AUTH_NO_MEMORY ? ERR_NOMEM : ERR_ACCESS;
     if (rc == 0 && is_configured) {
         principal_drop(person);

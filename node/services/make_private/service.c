@@ -21,19 +21,19 @@ static bool has_roles(const struct principal *principal, struct bytes roles)
     return true;
 }
 
-static enum node_outcome check(const struct trial *trial, const struct command *command)
+static enum node_outcome check(const struct leader_check *leader, const struct command *command)
 {
     struct move_change change;
     struct bytes owner_id;
     if (move_change_decode(command->value, &change) != 0 || change.operation != MOVE_CHANNEL ||
-        !account_list_next(&change.member_ids, &owner_id) || !trial_is_caller(trial, owner_id) ||
-        !has_roles(trial->principal, change.roles) ||
-        !trial_has_rights(trial, AUTH_PRIVATE_CREATE)) {
+        !account_list_next(&change.member_ids, &owner_id) ||
+        !leader_check_is_caller(leader, owner_id) || !has_roles(leader->principal, change.roles) ||
+        !leader_check_has_rights(leader, AUTH_PRIVATE_CREATE)) {
         return NODE_FORBIDDEN;
     }
     struct claims claims = claims_unpack(change.claims);
     claims.grants |= channel_action_grants(CHANNEL_MAKE_PRIVATE);
-    return trial_check_claims(trial, change.channel_id, claims);
+    return leader_check_claims(leader, change.channel_id, claims);
 }
 
 static const struct command_rule rules[] = {{COMMAND_MAKE_PRIVATE, .check = check}, {0}};

@@ -4,28 +4,31 @@
 
 #include <assert.h>
 
-static enum node_outcome check_message(const struct trial *trial, const struct command *message)
+static enum node_outcome check_message(const struct leader_check *leader,
+                                       const struct command *message)
 {
-    const enum node_outcome outcome = trial_check_channel(trial, message);
-    return outcome == NODE_OK && message->extras.size > 0 && !extras_are_allowed(trial, message)
+    const enum node_outcome outcome = leader_check_channel(leader, message);
+    return outcome == NODE_OK && message->extras.size > 0 && !extras_are_allowed(leader, message)
                ? NODE_FORBIDDEN
                : outcome;
 }
 
 /* Its method decides whether the permission is one on a key. */
-static enum node_outcome check_single(const struct trial *trial, const struct command *message)
+static enum node_outcome check_single(const struct leader_check *leader,
+                                      const struct command *message)
 {
-    return message->extras.size > 0 ? check_message(trial, message)
-                                    : trial_check_target(trial, message);
+    return message->extras.size > 0 ? check_message(leader, message)
+                                    : leader_check_target(leader, message);
 }
 
-static enum node_outcome check_batch(const struct trial *trial, const struct command *command)
+static enum node_outcome check_batch(const struct leader_check *leader,
+                                     const struct command *command)
 {
     struct command_messages messages = command_messages_of(command);
     struct command message;
     enum node_outcome outcome = NODE_OK;
     while (outcome == NODE_OK && command_messages_next(&messages, &message)) {
-        outcome = check_message(trial, &message);
+        outcome = check_message(leader, &message);
     }
     return outcome;
 }
@@ -38,7 +41,7 @@ static_assert(COMMAND_REACTIONS_MAX == 4000 && COMMAND_REACTIONS_OPEN == 2000 &&
 const struct command_rule messages_rules[] = {
     {COMMAND_SEND_MESSAGE, .check = check_single},
     {COMMAND_SEND_MESSAGES, .check = check_batch},
-    {COMMAND_MARK_READ, .check = trial_check_target},
+    {COMMAND_MARK_READ, .check = leader_check_target},
     {0},
 };
 

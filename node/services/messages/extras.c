@@ -55,18 +55,18 @@ bool extras_prepare(struct work *work, const Raftogram__V1__SendMessageRequest *
     return true;
 }
 
-bool extras_are_allowed(const struct trial *trial, const struct command *message)
+bool extras_are_allowed(const struct leader_check *leader, const struct command *message)
 {
     struct message_extras extras;
     if (!message_extras_decode(message->extras, &extras) ||
-        !trial_is_caller(trial, message->author_id)) {
+        !leader_check_is_caller(leader, message->author_id)) {
         return false;
     }
     if (extras.about_channel_id == NULL || message->about_reach == 0) {
         return true;
     }
     const struct claims stated = claims_unpack(message->about_reach);
-    const struct claims granted = sender_claims_to_read(trial->rules, trial->principal,
+    const struct claims granted = sender_claims_to_read(leader->rules, leader->principal,
                                                         bytes_of_text(extras.about_channel_id));
     return (stated.grants & ~granted.grants) == 0 &&
            (stated.is_not_public || !granted.is_not_public);

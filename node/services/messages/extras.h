@@ -14,6 +14,6 @@ static inline bool extras_are_given(const Raftogram__V1__SendMessageRequest *req
 bool extras_prepare(struct work *work, const Raftogram__V1__SendMessageRequest *request,
                     struct buf *memory, struct command *command);
 /* The leader's check of what a follower says about the sender's permissions. */
-bool extras_are_allowed(const struct trial *trial, const struct command *message);
+bool extras_are_allowed(const struct leader_check *leader, const struct command *message);
 
 #endif

@@ -1,8 +1,8 @@
 /* The person's inbox says what concerns them, so its rules are not repeated here. */
 #include "base/errors.h"
 #include "chat/messages/records.h"
-#include "dispatch/access/standing.h"
 #include "dispatch/handler.h"
+#include "dispatch/login/account_status.h"
 #include "services/notices/notices.h"
 
 static int find_principal(struct dispatch *dispatch, const char *user_id, struct principal **out)
@@ -11,8 +11,8 @@ static int find_principal(struct dispatch *dispatch, const char *user_id, struct
         return ERR_NOT_FOUND;
     }
     struct auth_rules *rules = auth_acquire(dispatch->options.auth);
-    enum auth_result result = standing_find_subject(dispatch, rules, bytes_of_text(user_id), true,
-                                                    (struct bytes){0}, out);
+    enum auth_result result = account_status_find_subject(dispatch, rules, bytes_of_text(user_id),
+                                                          true, (struct bytes){0}, out);
     auth_release(rules);
     return result == AUTH_OK ? 0 : result == AUTH_NO_MEMORY ? ERR_NOMEM : ERR_NOT_FOUND;
 }

@@ -6,13 +6,13 @@
 
 extern const struct method_row notifications_methods[];
 
-static enum node_outcome check(const struct trial *trial, const struct command *command)
+static enum node_outcome check(const struct leader_check *leader, const struct command *command)
 {
     struct notifications_change change;
     const bool is_allowed = notifications_change_decode(command->value, &change) == 0 &&
                             (change.operation == NOTIFICATIONS_STOP_MAIL ||
-                             (change.operation == NOTIFICATIONS_SET && trial->principal != NULL &&
-                              trial_is_caller(trial, change.user_id)));
+                             (change.operation == NOTIFICATIONS_SET && leader->principal != NULL &&
+                              leader_check_is_caller(leader, change.user_id)));
     return is_allowed ? NODE_OK : NODE_FORBIDDEN;
 }
 

@@ -80,9 +80,10 @@ static void set_applied(struct work *work)
     }
 }
 
-static enum node_outcome check(const struct trial *trial, const struct command *command)
+static enum node_outcome check(const struct leader_check *leader, const struct command *command)
 {
-    return auth_accounts_of(trial->rules)->is_enabled && trial_has_rights(trial, AUTH_USERS)
+    return auth_accounts_of(leader->rules)->is_enabled &&
+                   leader_check_has_rights(leader, AUTH_USERS)
                ? NODE_OK
                : NODE_FORBIDDEN;
 }

@@ -3,10 +3,11 @@
 #include "dispatch/command_rows.h"
 
 /* The later steps are the leader's own. */
-static enum node_outcome check(const struct trial *trial, const struct command *command)
+static enum node_outcome check(const struct leader_check *leader, const struct command *command)
 {
     struct erasure_change change;
-    return auth_accounts_of(trial->rules)->is_enabled && trial_has_rights(trial, AUTH_USERS) &&
+    return auth_accounts_of(leader->rules)->is_enabled &&
+                   leader_check_has_rights(leader, AUTH_USERS) &&
                    erasure_change_decode(command->value, &change) == 0 &&
                    change.operation == ERASURE_BEGIN
                ? NODE_OK

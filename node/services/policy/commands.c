@@ -2,11 +2,11 @@
 #include "chat/policy/policy.h"
 #include "dispatch/access/sender_claims.h"
 
-static enum node_outcome check(const struct trial *trial, const struct command *command)
+static enum node_outcome check(const struct leader_check *leader, const struct command *command)
 {
     struct policy_change change;
     return policy_change_decode(command->value, &change) == 0
-               ? trial_check_claims(trial, change.channel_id, claims_unpack(change.claims))
+               ? leader_check_claims(leader, change.channel_id, claims_unpack(change.claims))
                : NODE_FORBIDDEN;
 }
 

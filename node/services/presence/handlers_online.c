@@ -1,7 +1,7 @@
 /* GetOnline, from this node's memory: it works without a quorum, except for a guest. */
 #include "base/errors.h"
-#include "dispatch/access/account_fields.h"
 #include "dispatch/handler.h"
+#include "dispatch/login/account_fields.h"
 #include "raftogram/v1/accounts.pb-c.h"
 #include "services/guests/guests.h"
 #include "services/presence/presence.h"

@@ -2,11 +2,12 @@
 #include "chat/push/push.h"
 #include "dispatch/command_rows.h"
 
-static enum node_outcome check(const struct trial *trial, const struct command *command)
+static enum node_outcome check(const struct leader_check *leader, const struct command *command)
 {
     struct push_change change;
     bool is_own = push_change_decode(command->value, &change) == 0 &&
-                  change.operation != PUSH_PROGRESS && trial_is_caller(trial, change.user_id);
+                  change.operation != PUSH_PROGRESS &&
+                  leader_check_is_caller(leader, change.user_id);
     return is_own ? NODE_OK : NODE_FORBIDDEN;
 }
 

@@ -8,8 +8,8 @@
 #include "chat/messages/records.h"
 #include "dispatch/access/joined.h"
 #include "dispatch/access/moved.h"
-#include "dispatch/access/standing.h"
 #include "dispatch/handler.h"
+#include "dispatch/login/account_status.h"
 #include "services/notices/notices.h"
 
 #include <string.h>
@@ -139,7 +139,7 @@ static bool is_restricted(struct dispatch *dispatch, const struct account *accou
         return false;
     }
     struct auth_rules *rules = auth_acquire(dispatch->options.auth);
-    const bool needs_factor = standing_needs_factor(rules, account);
+    const bool needs_factor = account_status_needs_factor(rules, account);
     auth_release(rules);
     return needs_factor;
 }

@@ -41,12 +41,12 @@ static bool renew_prepare(struct work *work)
     return work_prepare_encoded(work);
 }
 
-static enum node_outcome check(const struct trial *trial, const struct command *command)
+static enum node_outcome check(const struct leader_check *leader, const struct command *command)
 {
     struct renewal_change change;
-    const bool is_own = auth_accounts_of(trial->rules)->is_enabled &&
+    const bool is_own = auth_accounts_of(leader->rules)->is_enabled &&
                         renewal_change_decode(command->value, &change) == 0 &&
-                        trial_is_caller(trial, change.user_id);
+                        leader_check_is_caller(leader, change.user_id);
     return is_own ? NODE_OK : NODE_FORBIDDEN;
 }
 

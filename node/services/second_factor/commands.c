@@ -3,26 +3,26 @@
 #include "dispatch/command_rows.h"
 
 /* The follower has verified the password. Apply checks the code. */
-static enum node_outcome check(const struct trial *trial, const struct command *command)
+static enum node_outcome check(const struct leader_check *leader, const struct command *command)
 {
     struct second_factor_change change;
     struct command inner;
-    if (!auth_accounts_of(trial->rules)->is_enabled ||
+    if (!auth_accounts_of(leader->rules)->is_enabled ||
         second_factor_read_command(command, &change, &inner) != 0) {
         return NODE_FORBIDDEN;
     }
     if (change.operation == SECOND_FACTOR_PROVE) {
         const struct command_rule *rule = command_rule_find(inner.kind);
-        return rule != NULL && (trial->principal != NULL || rule->is_open)
-                   ? rule->check(trial, &inner)
+        return rule != NULL && (leader->principal != NULL || rule->is_open)
+                   ? rule->check(leader, &inner)
                    : NODE_FORBIDDEN;
     }
-    if (trial->principal == NULL) {
+    if (leader->principal == NULL) {
         return NODE_FORBIDDEN;
     }
-    const bool is_own = trial_is_caller(trial, change.user_id);
+    const bool is_own = leader_check_is_caller(leader, change.user_id);
     const bool is_allowed = change.operation == SECOND_FACTOR_OVERRIDE
-                                ? !is_own && trial_has_rights(trial, AUTH_USERS)
+                                ? !is_own && leader_check_has_rights(leader, AUTH_USERS)
                                 : is_own;
     return is_allowed ? NODE_OK : NODE_FORBIDDEN;
 }

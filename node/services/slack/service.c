@@ -5,7 +5,7 @@
 #include "services/slack/relay_internal.h"
 #include "services/slack/slack.h"
 
-static enum node_outcome refuse(const struct trial *trial, const struct command *command)
+static enum node_outcome refuse(const struct leader_check *leader, const struct command *command)
 {
     return NODE_FORBIDDEN;
 }

@@ -4,8 +4,8 @@
 #include "base/random.h"
 #include "chat/records/record_queries.h"
 #include "chat/slack/ticket.h"
-#include "dispatch/access/standing.h"
 #include "dispatch/handler.h"
+#include "dispatch/login/account_status.h"
 #include "services/slack/ticket.h"
 
 #include <assert.h>
@@ -196,7 +196,7 @@ static enum auth_result verify(struct steps *steps)
     }
     struct auth_rules *rules = auth_acquire(steps->dispatch->options.auth);
     const enum auth_result result =
-        standing_find_token(steps->dispatch, rules, steps->digest, &check->principal);
+        account_status_find_token(steps->dispatch, rules, steps->digest, &check->principal);
     auth_release(rules);
     return result;
 }

@@ -3,14 +3,14 @@
 #include "dispatch/access/sender_claims.h"
 
 /* Only the leader's own job deletes. */
-static enum node_outcome check(const struct trial *trial, const struct command *command)
+static enum node_outcome check(const struct leader_check *leader, const struct command *command)
 {
     struct trash_change change;
     if (trash_change_decode(command->value, &change) != 0 || change.operation == TRASH_EXPIRE ||
-        !trial_is_caller(trial, change.user_id)) {
+        !leader_check_is_caller(leader, change.user_id)) {
         return NODE_FORBIDDEN;
     }
-    return trial_check_claims(trial, change.channel_id, claims_unpack(change.claims));
+    return leader_check_claims(leader, change.channel_id, claims_unpack(change.claims));
 }
 
 const struct command_rule trash_rules[] = {{COMMAND_TRASH, .check = check}, {0}};

@@ -1,5 +1,5 @@
-/* Tests of dispatch/access/attempts.h. */
-#include "dispatch/access/attempts.h"
+/* Tests of dispatch/login/attempts.h. */
+#include "dispatch/login/attempts.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

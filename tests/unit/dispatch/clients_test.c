@@ -1,5 +1,5 @@
-/* Tests of dispatch/access/clients.h. */
-#include "dispatch/access/clients.h"
+/* Tests of dispatch/quotas/clients.h. */
+#include "dispatch/quotas/clients.h"
 
 #include "base/clock.h"
 

@@ -2,7 +2,7 @@
 #include "dispatch_testing.h"
 
 #include "auth/auth.h"
-#include "dispatch/access/login.h"
+#include "dispatch/login/login.h"
 #include "lib/scratch.h"
 
 #include <sys/stat.h>

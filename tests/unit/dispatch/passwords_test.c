@@ -1,9 +1,9 @@
-/* Tests of dispatch/access/passwords.h. A first job holds the thread while a test fills the queue.
+/* Tests of dispatch/login/passwords.h. A first job holds the thread while a test fills the queue.
  */
-#include "dispatch/access/passwords.h"
+#include "dispatch/login/passwords.h"
 
 #include "base/check.h"
-#include "dispatch/access/login.h"
+#include "dispatch/login/login.h"
 #include "lib/await.h"
 
 #include <stdio.h>

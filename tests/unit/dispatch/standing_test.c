@@ -3,7 +3,7 @@
 #include "unit/chat/account_fixture.h"
 
 #include "base/unconst.h"
-#include "dispatch/access/standing.h"
+#include "dispatch/login/account_status.h"
 
 struct changer {
     atomic_uint_fast64_t *bucket;
@@ -41,8 +41,8 @@ static void test_a_guest_may_change_during_its_check(void **state)
     /* Like that of a provider's JWT, this principal is not of the account's own credentials. */
     struct auth_rules *rules = auth_acquire(testing.auth);
     struct principal *guest = NULL;
-    assert_int_equal(standing_find_subject(testing.dispatch, rules, id, true, NO_ROLES, &guest),
-                     AUTH_OK);
+    assert_int_equal(
+        account_status_find_subject(testing.dispatch, rules, id, true, NO_ROLES, &guest), AUTH_OK);
     struct account_changes *changes = unconst(chat_account_changes(testing.chat.chat));
     struct changer changer = {&changes->buckets[account_change_bucket(guest->standing.key)], false};
     pthread_t thread;
@@ -50,7 +50,7 @@ static void test_a_guest_may_change_during_its_check(void **state)
     size_t guest_count = 0;
     for (size_t i = 0; i < CHECKS; i++) {
         struct principal *checked = NULL;
-        (void)standing_recheck(testing.dispatch, rules, guest, &checked);
+        (void)account_status_recheck(testing.dispatch, rules, guest, &checked);
         guest_count += principal_is_guest(checked);
         principal_drop(checked);
     }

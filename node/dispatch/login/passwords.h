@@ -3,7 +3,7 @@
 #ifndef RAFTOGRAM_DISPATCH_PASSWORDS_H
 #define RAFTOGRAM_DISPATCH_PASSWORDS_H
 
-#include "dispatch/access/attempts.h"
+#include "dispatch/login/attempts.h"
 
 /* Further places of a network for users with none, while one user has half of its usual ones. */
 #define PASSWORDS_SPARE_PLACES 8

@@ -1,5 +1,5 @@
 /* The fields of an account that logins read and write. */
-#include "dispatch/access/account_fields.h"
+#include "dispatch/login/account_fields.h"
 
 #include "base/errors.h"
 #include "dispatch/handler.h"

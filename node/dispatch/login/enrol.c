@@ -1,15 +1,15 @@
 /* Accounts of people whom the OpenID provider has identified. */
-#include "dispatch/access/enrol.h"
+#include "dispatch/login/enrol.h"
 
 #include "base/errors.h"
 #include "base/text.h"
 #include "base/text_file.h"
 #include "chat/accounts/account_command.h"
 #include "chat/accounts/newcomers.h"
-#include "dispatch/access/account_fields.h"
-#include "dispatch/access/readable_id.h"
-#include "dispatch/access/standing.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/login/account_fields.h"
+#include "dispatch/login/account_status.h"
+#include "dispatch/login/readable_id.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -83,8 +83,8 @@ static bool encode(struct dispatch *dispatch, const struct auth_rules *rules,
     uint8_t hash[ACCOUNT_HASH_BYTES];
     uint8_t ticket[ACCOUNT_HASH_BYTES];
     const struct bytes email = bytes_of_text(person->profile.email);
-    standing_hash_identity(person->profile.issuer, person->profile.sub, hash);
-    standing_hash_previous(rules, person->profile.sub, &texts[PREVIOUS]);
+    account_status_hash_identity(person->profile.issuer, person->profile.sub, hash);
+    account_status_hash_previous(rules, person->profile.sub, &texts[PREVIOUS]);
     append_id(person->profile.usernames, &texts[ID]);
     append_name(person->profile.name, &texts[NAME]);
     accounts_fold(buf_bytes(&texts[NAME]), ACCOUNT_FOLDED_BYTES_MAX, &texts[FOLDED]);

@@ -4,7 +4,7 @@
 #define RAFTOGRAM_DISPATCH_LOGIN_STEPS_H
 
 #include "auth/auth.h"
-#include "dispatch/access/login.h"
+#include "dispatch/login/login.h"
 
 enum login_kind {
     LOGIN_PRINCIPAL, /* verified, but the accounts have not been asked about its subject */

@@ -1,5 +1,5 @@
 /* Principals and their accounts. */
-#include "dispatch/access/standing.h"
+#include "dispatch/login/account_status.h"
 
 #include "auth/guest.h"
 #include "base/errors.h"
@@ -21,17 +21,17 @@ static uint64_t checked_at(const struct principal *principal)
     return atomic_load_explicit(&principal->standing.as_of, memory_order_relaxed);
 }
 
-bool standing_is_current(const struct dispatch *dispatch, const struct principal *principal)
+bool account_status_is_current(const struct dispatch *dispatch, const struct principal *principal)
 {
     uint64_t as_of = checked_at(principal);
     return as_of != 0 && account_is_unchanged(chat_account_changes(dispatch->chat),
                                               principal->standing.key, as_of);
 }
 
-bool standing_is_outdated(const struct dispatch *dispatch, const struct principal *principal)
+bool account_status_is_outdated(const struct dispatch *dispatch, const struct principal *principal)
 {
     return principal != NULL && checked_at(principal) != 0 &&
-           !standing_is_current(dispatch, principal);
+           !account_status_is_current(dispatch, principal);
 }
 
 /* Taken before the look-ups, which see this index or a later one. The first entry of a log is its
@@ -50,7 +50,7 @@ static enum auth_result result_of(int rc)
     return rc == ERR_NOT_FOUND ? AUTH_TOKEN_INVALID : AUTH_NO_MEMORY;
 }
 
-uint64_t standing_role_bits(const struct auth_rules *rules, struct bytes roles)
+uint64_t account_status_role_bits(const struct auth_rules *rules, struct bytes roles)
 {
     struct bytes role;
     uint64_t bits = 0;
@@ -94,8 +94,8 @@ static int check_guest(struct dispatch *dispatch, const struct auth_rules *rules
 
 /* Remembers the guest, so that the leader does not load their channels for every command. The key
  * ends with zeros, so no token has it as its hash. */
-int standing_find_forwarded(struct dispatch *dispatch, struct auth_rules *rules,
-                            struct principal **principal)
+int account_status_find_forwarded(struct dispatch *dispatch, struct auth_rules *rules,
+                                  struct principal **principal)
 {
     struct principal *caller = *principal;
     if (caller->role_count > 0 || !auth_accounts_of(rules)->is_enabled) {
@@ -103,7 +103,7 @@ int standing_find_forwarded(struct dispatch *dispatch, struct auth_rules *rules,
     }
     memcpy(caller->token, caller->standing.key, sizeof(caller->standing.key));
     struct principal *known = auth_recall_token(rules, caller->token, 0);
-    if (known != NULL && standing_is_current(dispatch, known)) {
+    if (known != NULL && account_status_is_current(dispatch, known)) {
         principal_drop(caller);
         *principal = known;
         return 0;
@@ -128,14 +128,15 @@ static bool is_factor_demanded(const struct auth_rules *rules, uint64_t role_bit
             (role_bits & auth_roles_with(rules, AUTH_USERS)) != 0);
 }
 
-bool standing_needs_factor(const struct auth_rules *rules, const struct account *account)
+bool account_status_needs_factor(const struct auth_rules *rules, const struct account *account)
 {
     const uint64_t exempt = ACCOUNT_HAS_SECOND_FACTOR | ACCOUNT_IS_BOT | ACCOUNT_IS_EXTERNAL |
                             ACCOUNT_IS_UNCLAIMED | ACCOUNT_IS_ERASED;
     return auth_accounts_of(rules)->second_factor != AUTH_SECOND_FACTOR_OPTIONAL &&
            (account->flags & exempt) == 0 &&
-           is_factor_demanded(
-               rules, account_is_guest(account) ? 0 : standing_role_bits(rules, account->roles));
+           is_factor_demanded(rules, account_is_guest(account)
+                                         ? 0
+                                         : account_status_role_bits(rules, account->roles));
 }
 
 /* If the token has ended, apply refuses the guard. */
@@ -148,7 +149,7 @@ static int look_up_guard(struct dispatch *dispatch, const struct auth_rules *rul
     struct account account;
     struct account_token token;
     int rc = chat_find_account(dispatch->chat, subject, &memory, &account);
-    *is_restricted = rc == 0 && standing_needs_factor(rules, &account);
+    *is_restricted = rc == 0 && account_status_needs_factor(rules, &account);
     if (*is_restricted && memcmp(guard->token, no_token, sizeof(no_token)) != 0) {
         rc = chat_find_token(dispatch->chat, guard->token, &memory, &token);
         *is_restricted = rc == 0 && token.kind == ACCOUNT_SESSION;
@@ -159,8 +160,9 @@ static int look_up_guard(struct dispatch *dispatch, const struct auth_rules *rul
 
 /* A credential that passes is remembered as a principal. As a guest's, its key is no token's hash.
  */
-bool standing_restricts_guard(struct dispatch *dispatch, struct auth_rules *rules,
-                              const struct principal *caller, const struct command_guard *guard)
+bool account_status_restricts_guard(struct dispatch *dispatch, struct auth_rules *rules,
+                                    const struct principal *caller,
+                                    const struct command_guard *guard)
 {
     if (!is_factor_demanded(rules, caller->role_bits)) {
         return false;
@@ -169,7 +171,7 @@ bool standing_restricts_guard(struct dispatch *dispatch, struct auth_rules *rule
     memcpy(key, caller->standing.key, ACCOUNT_KEY_BYTES);
     memcpy(key + ACCOUNT_KEY_BYTES, guard->token, ACCOUNT_KEY_BYTES);
     struct principal *known = auth_recall_token(rules, key, 0);
-    const bool has_passed = known != NULL && standing_is_current(dispatch, known);
+    const bool has_passed = known != NULL && account_status_is_current(dispatch, known);
     principal_drop(known);
     if (has_passed) {
         return false;
@@ -208,14 +210,14 @@ static enum auth_result find_owner(struct dispatch *dispatch, const struct auth_
     if (result == AUTH_OK && (account.flags & ACCOUNT_IS_DISABLED) != 0) {
         result = AUTH_USER_DISABLED;
     }
-    const bool needs_factor = result == AUTH_OK && standing_needs_factor(rules, &account);
+    const bool needs_factor = result == AUTH_OK && account_status_needs_factor(rules, &account);
     if (result == AUTH_OK && password != NULL &&
         (needs_factor || account_has_second_factor(&account))) {
         result = AUTH_SECOND_FACTOR_REQUIRED;
     }
     if (result == AUTH_OK) {
         result = result_of(auth_from_account(
-            rules, user_id, standing_role_bits(rules, account.roles), expires_ms, out));
+            rules, user_id, account_status_role_bits(rules, account.roles), expires_ms, out));
     }
     if (result == AUTH_OK && account_is_guest(&account) && make_guest(dispatch, rules, out) != 0) {
         principal_drop(*out);
@@ -230,9 +232,9 @@ static enum auth_result find_owner(struct dispatch *dispatch, const struct auth_
     return result;
 }
 
-enum auth_result standing_find_token(struct dispatch *dispatch, struct auth_rules *rules,
-                                     const uint8_t digest[AUTH_DIGEST_BYTES],
-                                     struct principal **out)
+enum auth_result account_status_find_token(struct dispatch *dispatch, struct auth_rules *rules,
+                                           const uint8_t digest[AUTH_DIGEST_BYTES],
+                                           struct principal **out)
 {
     uint64_t as_of = begin_look_up(dispatch);
     struct buf memory = {0};
@@ -273,9 +275,9 @@ static enum auth_result find_password(struct dispatch *dispatch, struct auth_rul
     return result;
 }
 
-enum auth_result standing_find_password(struct dispatch *dispatch, struct auth_rules *rules,
-                                        struct bytes user_id, struct bytes hash,
-                                        struct principal **out)
+enum auth_result account_status_find_password(struct dispatch *dispatch, struct auth_rules *rules,
+                                              struct bytes user_id, struct bytes hash,
+                                              struct principal **out)
 {
     uint8_t digest[AUTH_DIGEST_BYTES];
     auth_digest(hash, digest);
@@ -289,13 +291,13 @@ static enum auth_result recheck_account(struct dispatch *dispatch, struct auth_r
         return AUTH_TOKEN_EXPIRED;
     }
     bool has_same_rules = principal->generation == auth_generation(rules);
-    if (has_same_rules && standing_is_current(dispatch, principal)) {
+    if (has_same_rules && account_status_is_current(dispatch, principal)) {
         *out = principal_keep(principal);
         return AUTH_OK;
     }
     enum auth_result result =
         principal->standing.token_kind != 0
-            ? standing_find_token(dispatch, rules, principal->token, out)
+            ? account_status_find_token(dispatch, rules, principal->token, out)
             : find_password(dispatch, rules, bytes_of_text(principal->subject),
                             principal->credential, out);
     /* Whoever still holds the earlier principal need not look again, unless a renewal has cut its
@@ -317,7 +319,7 @@ static int check_identity(struct dispatch *dispatch, const struct principal *pri
     uint8_t hash[ACCOUNT_HASH_BYTES];
     struct buf memory = {0};
     struct account account;
-    standing_hash_identity(principal->profile.issuer, principal->profile.sub, hash);
+    account_status_hash_identity(principal->profile.issuer, principal->profile.sub, hash);
     int rc = chat_find_external(dispatch->chat, hash, &memory, &account);
     if (rc == 0 && !bytes_equal(account.id, bytes_of_text(principal->subject))) {
         rc = ERR_NOT_FOUND;
@@ -364,8 +366,8 @@ static enum auth_result check_subject(struct dispatch *dispatch, const struct au
     return result_of(rc);
 }
 
-enum auth_result standing_recheck(struct dispatch *dispatch, struct auth_rules *rules,
-                                  struct principal *principal, struct principal **out)
+enum auth_result account_status_recheck(struct dispatch *dispatch, struct auth_rules *rules,
+                                        struct principal *principal, struct principal **out)
 {
     bool is_enabled = auth_accounts_of(rules)->is_enabled;
     if (principal->standing.has_account && !is_enabled) {
@@ -376,7 +378,7 @@ enum auth_result standing_recheck(struct dispatch *dispatch, struct auth_rules *
     }
     const bool is_stale_guest =
         principal->guest != NULL && (principal->generation != auth_generation(rules) ||
-                                     !standing_is_current(dispatch, principal));
+                                     !account_status_is_current(dispatch, principal));
     struct principal *fresh = NULL;
     enum auth_result result =
         auth_recheck(rules, is_stale_guest ? principal->guest->credential : principal,
@@ -384,7 +386,7 @@ enum auth_result standing_recheck(struct dispatch *dispatch, struct auth_rules *
     /* A guest that is left was current above. A second look could differ, and only a credential
      * can be checked. */
     if (result == AUTH_OK && is_enabled && fresh->guest == NULL &&
-        !standing_is_current(dispatch, fresh)) {
+        !account_status_is_current(dispatch, fresh)) {
         result = check_subject(dispatch, rules, &fresh);
     }
     if (result == AUTH_OK && fresh != principal && fresh->kind == PRINCIPAL_TOKEN &&
@@ -399,9 +401,9 @@ enum auth_result standing_recheck(struct dispatch *dispatch, struct auth_rules *
     return result;
 }
 
-enum auth_result standing_find_subject(struct dispatch *dispatch, struct auth_rules *rules,
-                                       struct bytes subject, bool has_account, struct bytes roles,
-                                       struct principal **out)
+enum auth_result account_status_find_subject(struct dispatch *dispatch, struct auth_rules *rules,
+                                             struct bytes subject, bool has_account,
+                                             struct bytes roles, struct principal **out)
 {
     uint64_t as_of = begin_look_up(dispatch);
     struct buf memory = {0};
@@ -423,7 +425,7 @@ enum auth_result standing_find_subject(struct dispatch *dispatch, struct auth_ru
     principal->standing.has_account = has_account;
     enum auth_result result = (account.flags & ACCOUNT_IS_DISABLED) != 0
                                   ? AUTH_USER_DISABLED
-                                  : standing_recheck(dispatch, rules, principal, out);
+                                  : account_status_recheck(dispatch, rules, principal, out);
     if (result == AUTH_OK && checked_at(*out) != 0) {
         atomic_store(&(*out)->standing.as_of, as_of); /* the roles are no newer */
     }
@@ -433,7 +435,8 @@ enum auth_result standing_find_subject(struct dispatch *dispatch, struct auth_ru
 
 /* ---- people of the OpenID provider ---- */
 
-void standing_hash_identity(const char *issuer, const char *sub, uint8_t out[ACCOUNT_HASH_BYTES])
+void account_status_hash_identity(const char *issuer, const char *sub,
+                                  uint8_t out[ACCOUNT_HASH_BYTES])
 {
     uint8_t parts[2][AUTH_DIGEST_BYTES];
     auth_digest(bytes_of_text(issuer), parts[0]);
@@ -441,24 +444,24 @@ void standing_hash_identity(const char *issuer, const char *sub, uint8_t out[ACC
     auth_digest((struct bytes){parts, sizeof(parts)}, out);
 }
 
-void standing_hash_previous(const struct auth_rules *rules, const char *sub, struct buf *out)
+void account_status_hash_previous(const struct auth_rules *rules, const char *sub, struct buf *out)
 {
     const struct auth_oidc *oidc = &auth_accounts_of(rules)->oidc;
     for (size_t i = 0; i < oidc->previous_issuer_count; i++) {
         uint8_t hash[ACCOUNT_HASH_BYTES];
-        standing_hash_identity(oidc->previous_issuers[i], sub, hash);
+        account_status_hash_identity(oidc->previous_issuers[i], sub, hash);
         buf_append(out, hash, sizeof(hash));
     }
 }
 
-enum auth_result standing_find_person(struct dispatch *dispatch, struct auth_rules *rules,
-                                      const struct principal *person, struct principal **out)
+enum auth_result account_status_find_person(struct dispatch *dispatch, struct auth_rules *rules,
+                                            const struct principal *person, struct principal **out)
 {
     uint8_t hash[ACCOUNT_HASH_BYTES];
     struct buf memory = {0};
     struct account account;
     struct principal *exchanged = NULL;
-    standing_hash_identity(person->profile.issuer, person->profile.sub, hash);
+    account_status_hash_identity(person->profile.issuer, person->profile.sub, hash);
     int rc = chat_find_external(dispatch->chat, hash, &memory, &account);
     if (rc == 0) {
         rc = auth_from_person(rules, person, account.id, &exchanged);
@@ -467,7 +470,7 @@ enum auth_result standing_find_person(struct dispatch *dispatch, struct auth_rul
     if (rc != 0) {
         return rc == ERR_NOT_FOUND ? AUTH_TOKEN_MISSING : AUTH_NO_MEMORY;
     }
-    enum auth_result result = standing_recheck(dispatch, rules, exchanged, out);
+    enum auth_result result = account_status_recheck(dispatch, rules, exchanged, out);
     if (result == AUTH_OK) {
         auth_remember_token(rules, *out);
     }
@@ -477,8 +480,8 @@ enum auth_result standing_find_person(struct dispatch *dispatch, struct auth_rul
 
 /* ---- guards ---- */
 
-bool standing_make_guard(const struct dispatch *dispatch, const struct principal *principal,
-                         struct command_guard *out)
+bool account_status_make_guard(const struct dispatch *dispatch, const struct principal *principal,
+                               struct command_guard *out)
 {
     if (principal == NULL || checked_at(principal) == 0 || !chat_has_accounts(dispatch->chat)) {
         return false;

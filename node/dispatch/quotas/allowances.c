@@ -1,6 +1,6 @@
 /* For each subject, the times at which its allowances are full again, in one table under one lock.
  */
-#include "dispatch/access/allowances.h"
+#include "dispatch/quotas/allowances.h"
 
 #include "base/errors.h"
 #include "base/log.h"

@@ -1,5 +1,5 @@
 /* The provider's keys and label, for logins and frontends. The code flow is in sign_on_flow.c. */
-#include "dispatch/access/sign_on.h"
+#include "dispatch/login/sign_on.h"
 
 #include "dispatch/dispatch_internal.h"
 #include "provider/provider.h"

@@ -3,11 +3,11 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/errors.h"
-#include "dispatch/access/enrol.h"
-#include "dispatch/access/sign_on.h"
-#include "dispatch/access/standing.h"
 #include "dispatch/access/trail.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/login/account_status.h"
+#include "dispatch/login/enrol.h"
+#include "dispatch/login/sign_on.h"
 #include "provider/provider.h"
 
 #include <inttypes.h>
@@ -152,7 +152,7 @@ static bool check_confirmed(const struct step *step, const struct auth_profile *
     uint8_t hash[ACCOUNT_HASH_BYTES];
     struct buf identity = {0};
     bool is_confirmed = false;
-    standing_hash_identity(profile->issuer, profile->sub, hash);
+    account_status_hash_identity(profile->issuer, profile->sub, hash);
     base64_append(&identity, (struct bytes){hash, sizeof(hash)}, BASE64_URL);
     if (buf_failed(&identity)) {
         refuse(step->done, step->context, DISPATCH_UNAVAILABLE,

@@ -1,5 +1,5 @@
 /* The table of failed logins. */
-#include "dispatch/access/attempts.h"
+#include "dispatch/login/attempts.h"
 
 #include "base/errors.h"
 #include "chat/accounts/account.h"

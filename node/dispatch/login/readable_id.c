@@ -1,8 +1,8 @@
 /* Transliterates character by character, with the table in romanized.h. */
-#include "dispatch/access/readable_id.h"
+#include "dispatch/login/readable_id.h"
 
 #include "base/text.h"
-#include "dispatch/access/romanized.h"
+#include "dispatch/login/romanized.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,9 +1,9 @@
 /* Verifies what clients show. Whatever has to wait goes on in login_steps.c. */
-#include "dispatch/access/login.h"
+#include "dispatch/login/login.h"
 #include "base/base64.h"
-#include "dispatch/access/login_steps.h"
-#include "dispatch/access/standing.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/login/account_status.h"
+#include "dispatch/login/login_steps.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -22,7 +22,7 @@ uint64_t dispatch_accounts_version(const struct dispatch *dispatch)
 
 bool dispatch_is_outdated(const struct dispatch *dispatch, const struct principal *principal)
 {
-    return standing_is_outdated(dispatch, principal);
+    return account_status_is_outdated(dispatch, principal);
 }
 
 bool dispatch_is_password(struct bytes authorization)
@@ -86,7 +86,8 @@ static enum auth_result wait_for(struct attempted *at, enum login_kind kind, str
 static bool is_settled(const struct attempted *at)
 {
     const struct principal *principal = at->request.principal;
-    return principal != NULL && (!at->has_accounts || standing_is_current(at->dispatch, principal));
+    return principal != NULL &&
+           (!at->has_accounts || account_status_is_current(at->dispatch, principal));
 }
 
 /* Remembered so that the accounts are asked once. The changed bit keeps a bearer token from having
@@ -234,7 +235,7 @@ bool dispatch_refresh_principal(struct dispatch *dispatch, struct principal **pr
         return true;
     }
     struct auth_rules *rules = auth_acquire(dispatch->options.auth);
-    enum auth_result result = standing_recheck(dispatch, rules, *principal, &fresh);
+    enum auth_result result = account_status_recheck(dispatch, rules, *principal, &fresh);
     auth_release(rules);
     if (result == AUTH_OK) {
         principal_drop(*principal);

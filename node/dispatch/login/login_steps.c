@@ -1,14 +1,14 @@
 /* The steps of a login that waits: for the store, the leader, a password hash or a provider. */
-#include "dispatch/access/login_steps.h"
+#include "dispatch/login/login_steps.h"
 
 #include "base/errors.h"
-#include "dispatch/access/account_fields.h"
-#include "dispatch/access/attempts.h"
-#include "dispatch/access/enrol.h"
-#include "dispatch/access/passwords.h"
-#include "dispatch/access/sign_on.h"
-#include "dispatch/access/standing.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/login/account_fields.h"
+#include "dispatch/login/account_status.h"
+#include "dispatch/login/attempts.h"
+#include "dispatch/login/enrol.h"
+#include "dispatch/login/passwords.h"
+#include "dispatch/login/sign_on.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -176,8 +176,8 @@ static enum auth_result check_account(struct waiting_login *waiting, struct auth
     if (rc != 0) {
         return rc == ERR_ACCESS ? AUTH_TOKEN_INVALID : AUTH_NO_MEMORY;
     }
-    enum auth_result result =
-        standing_find_password(waiting->dispatch, rules, basic->name, bytes_of_text(hash), out);
+    enum auth_result result = account_status_find_password(waiting->dispatch, rules, basic->name,
+                                                           bytes_of_text(hash), out);
     if (result == AUTH_OK) {
         auth_remember_basic(rules, basic, *out);
     }
@@ -190,7 +190,7 @@ static enum auth_result check_user(struct waiting_login *waiting, struct auth_ru
     struct principal *user = NULL;
     enum auth_result result = auth_verify_basic(rules, secret_of(waiting), &user, &waiting->told);
     if (result == AUTH_OK) {
-        result = standing_recheck(waiting->dispatch, rules, user, out);
+        result = account_status_recheck(waiting->dispatch, rules, user, out);
     }
     principal_drop(user);
     return result;
@@ -281,7 +281,7 @@ static void look_at_password(struct waiting_login *waiting, struct auth_rules *r
     enum auth_result result = AUTH_TOKEN_INVALID;
     bool is_readable = auth_read_basic(secret_of(waiting), &basic) == 0;
     if (is_readable && auth_recall_basic(rules, secret_of(waiting), &known)) {
-        result = standing_recheck(waiting->dispatch, rules, known, &fresh);
+        result = account_status_recheck(waiting->dispatch, rules, known, &fresh);
         auth_set_label(&waiting->told, basic.name);
     }
     if (result == AUTH_OK) {
@@ -309,7 +309,7 @@ static enum auth_result find_principal(struct waiting_login *waiting, struct aut
     if (waiting->kind == LOGIN_TOKEN) {
         waiting->told.reason = "it was revoked, or is from another cluster";
         return auth_accounts_of(rules)->is_enabled
-                   ? standing_find_token(dispatch, rules, waiting->secret, out)
+                   ? account_status_find_token(dispatch, rules, waiting->secret, out)
                    : AUTH_TOKEN_INVALID;
     }
     struct principal *verified = NULL;
@@ -324,10 +324,10 @@ static enum auth_result find_principal(struct waiting_login *waiting, struct aut
     principal_drop(waiting->principal);
     waiting->principal = verified;
     if (verified->profile.issuer != NULL && !verified->standing.has_account) {
-        return standing_find_person(dispatch, rules, verified, out);
+        return account_status_find_person(dispatch, rules, verified, out);
     }
     waiting->told.reason = "its subject is the id of an account, which has its own credentials";
-    return standing_recheck(dispatch, rules, verified, out);
+    return account_status_recheck(dispatch, rules, verified, out);
 }
 
 static void look_at_token(struct waiting_login *waiting, struct auth_rules *rules)

@@ -1,10 +1,10 @@
 /* The thread that hashes passwords, and its fair queue. */
-#include "dispatch/access/passwords.h"
+#include "dispatch/login/passwords.h"
 
 #include "base/check.h"
 #include "base/errors.h"
 #include "base/thread.h"
-#include "dispatch/access/login.h"
+#include "dispatch/login/login.h"
 
 #include <stdlib.h>
 #include <string.h>

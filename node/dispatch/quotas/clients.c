@@ -1,5 +1,5 @@
 /* Counts of clients, in one table under one lock. */
-#include "dispatch/access/clients.h"
+#include "dispatch/quotas/clients.h"
 
 #include "auth/auth.h"
 #include "base/check.h"

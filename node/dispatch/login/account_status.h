@@ -1,0 +1,66 @@
+/* Compares principals with the accounts in the state machine. A principal remembers the log index
+ * at which it was last found valid, so that it is looked up again only after its subject has
+ * changed. A look-up may read the store. Any thread.
+ *
+ * Each `*out` is the caller's, for principal_drop(). A store that cannot be read is
+ * AUTH_NO_MEMORY: the client is not at fault. */
+#ifndef RAFTOGRAM_DISPATCH_ACCOUNT_STATUS_H
+#define RAFTOGRAM_DISPATCH_ACCOUNT_STATUS_H
+
+#include "auth/account.h"
+#include "chat/accounts/account_queries.h"
+#include "dispatch/dispatch.h"
+
+/* True if the principal was found valid, and its subject has not changed since. No look-up. */
+bool account_status_is_current(const struct dispatch *dispatch, const struct principal *principal);
+/* True if the principal was found valid, but its subject may have changed since. Accepts NULL. */
+bool account_status_is_outdated(const struct dispatch *dispatch, const struct principal *principal);
+
+/* As auth_recheck(), and asks the accounts too. */
+enum auth_result account_status_recheck(struct dispatch *dispatch, struct auth_rules *rules,
+                                        struct principal *principal, struct principal **out);
+
+/* Finds an account's session or API token by its SHA-256. */
+enum auth_result account_status_find_token(struct dispatch *dispatch, struct auth_rules *rules,
+                                           const uint8_t digest[AUTH_DIGEST_BYTES],
+                                           struct principal **out);
+/* For a password that matched `hash`, which the account must still have. */
+enum auth_result account_status_find_password(struct dispatch *dispatch, struct auth_rules *rules,
+                                              struct bytes user_id, struct bytes hash,
+                                              struct principal **out);
+/* For what acts on behalf of a subject without its credential: with the current roles of its
+ * account, or else with `roles`, a list. The principal does not follow later changes of roles. */
+enum auth_result account_status_find_subject(struct dispatch *dispatch, struct auth_rules *rules,
+                                             struct bytes subject, bool has_account,
+                                             struct bytes roles, struct principal **out);
+/* For the caller of a forwarded command: replaces a principal without roles with that of the guest
+ * who has its subject, if there is one. Errors: ERR_NOMEM, those of the store. */
+int account_status_find_forwarded(struct dispatch *dispatch, struct auth_rules *rules,
+                                  struct principal **principal);
+/* Exchanges the principal of a JWT from the OpenID provider for one of the person's account.
+ * AUTH_TOKEN_MISSING: there is no such account yet. */
+enum auth_result account_status_find_person(struct dispatch *dispatch, struct auth_rules *rules,
+                                            const struct principal *person, struct principal **out);
+/* Writes what identifies a person at an OpenID provider. */
+void account_status_hash_identity(const char *issuer, const char *sub,
+                                  uint8_t out[ACCOUNT_HASH_BYTES]);
+/* Appends that hash for each of auth.oidc.previous_issuers. */
+void account_status_hash_previous(const struct auth_rules *rules, const char *sub, struct buf *out);
+
+/* The roles of a list (chat/accounts/account.h) that the rules know. */
+uint64_t account_status_role_bits(const struct auth_rules *rules, struct bytes roles);
+
+/* True if auth.accounts.second_factor demands a factor of the account, and it has none. */
+bool account_status_needs_factor(const struct auth_rules *rules, const struct account *account);
+/* For the leader: true if its own rules restrict the session or refuse the password behind a
+ * forwarded command. It looks them up only after a change of the account. */
+bool account_status_restricts_guard(struct dispatch *dispatch, struct auth_rules *rules,
+                                    const struct principal *caller,
+                                    const struct command_guard *guard);
+
+/* Fills in the guard for a command of a principal that was just rechecked. False: it needs none,
+ * because there are no accounts. */
+bool account_status_make_guard(const struct dispatch *dispatch, const struct principal *principal,
+                               struct command_guard *out);
+
+#endif
