@@ -47,7 +47,8 @@
  * `attempt`. A bot's message may have the options `extras`, which is the size of what follows its
  * file ids, and `about_reach`.
  *
- * Version 12 adds the kind FINALIZE_12.
+ * Version 12 adds the kind FINALIZE_12. Once it is in use, older kinds follow further rules, which
+ * docs/design/formats.md lists.
  */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
@@ -73,6 +74,7 @@
 #define COMMAND_FINALIZE_FORMAT 11
 #define COMMAND_UPKEEP_FORMAT 11
 #define COMMAND_TEAM_FORMAT 11 /* of policies, the trash, guests, groups and admin events */
+#define COMMAND_RESTRICTIONS_FORMAT 12
 #define COMMAND_ID_BYTES_MAX STORE_ID_BYTES_MAX
 #define COMMAND_NAME_BYTES_MAX STORE_NAME_BYTES_MAX
 #define COMMAND_PAYLOAD_BYTES_MAX \
@@ -427,8 +429,10 @@ enum command_outcome {
     COMMAND_BOT_NOT_IN_CHANNEL,
     /* TICKET only. */
     COMMAND_SLACK_TICKET_USED,
+    /* About invites. */
+    COMMAND_EMAIL_OF_DISABLED_USER,
 };
-#define COMMAND_OUTCOME_LAST COMMAND_SLACK_TICKET_USED
+#define COMMAND_OUTCOME_LAST COMMAND_EMAIL_OF_DISABLED_USER
 
 /* A channel after an UPDATE_CHANNEL or a PURGE_CHANNEL. */
 struct command_channel {
