@@ -35,10 +35,11 @@ class Row:
             return "none"
         text = " or ".join(map(str, self.permissions))
         text += "," * (len(self.permissions) > 1 and bool(self.further))
-        text += "".join(f" and {permission}" for permission in self.further)
+        text += "".join(f" and {permission}" for permission in self.further if permission.scope == "channels")
         if self.permissions[0].scope in ("channels", "kv"):
             target = "key" if self.permissions[0].scope == "kv" else "channel"
             text += f" on each {target} concerned" if "LISTS" in self.flags else f" on the {target}"
+        text += "".join(f", and {permission}" for permission in self.further if permission.scope != "channels")
         return text + "; an app needs none" * ("FOR_APPS" in self.flags)
 
     def guests(self) -> str:

@@ -266,6 +266,8 @@ export interface Channel {
   hasGuests?: boolean;
   /** Present if it was made private: its id before that. */
   formerId?: string;
+  /** With `withPermissions`: what the caller may do here, such as "post". Older nodes leave it out. */
+  permissions?: string[];
 }
 
 /** RESTRICTED leaves it to the channel's managers, `posterIds` and its incoming hooks. */
@@ -535,7 +537,8 @@ export interface Methods {
   WhoAmI: [Empty, { user: User }];
   SetProfile: [{ displayName?: string }, { user: User }];
   ChangePassword: [{ oldPassword?: string; newPassword?: string; secondFactor?: string }, Empty];
-  GetUsers: [{ userIds?: ReadonlyArray<string> }, { users: Array<User> }];
+  GetUsers: [{ userIds?: ReadonlyArray<string>; channelId?: string; sequences?: ReadonlyArray<string | number> },
+    { users: Array<User> }];
   ListUsers: [{ prefix?: string; afterUserId?: string; limit?: number; query?: string;
     filter?: 'EVERYBODY' | 'GUESTS' | 'UNCLAIMED' | 'DISABLED' }, { users: Array<User>; hasMore: boolean }];
   CreateInvite: [{ roles?: ReadonlyArray<string>; maxUses?: number; ttlMs?: string | number; userId?: string;
@@ -571,8 +574,9 @@ export interface Methods {
   SetOrganization: [{ name?: string; logo?: string }, { name: string; logoUrl: string }];
   GetOrganization: [Empty, { name: string; logoUrl: string }];
   GetLogo: [Empty, { image: string; contentType: string; logoUrl: string }];
-  ListAdminEvents: [{ limit?: number; pageToken?: string }, { events: Array<{ unixMs: string; actorId: string;
-    method: string; target: string }>; nextPageToken: string }];
+  ListAdminEvents: [{ limit?: number; pageToken?: string; actorId?: string; target?: string },
+    { events: Array<{ unixMs: string; actorId: string; method: string; target: string; detail?: string }>;
+    nextPageToken: string }];
   RenewSession: [Empty, LoginResult];
   RequestPasswordReset: [{ login?: string }, Empty];
   SetEmail: [{ email?: string; password?: string; secondFactor?: string }, Empty];
@@ -660,7 +664,7 @@ export interface Methods {
     fromTimeUnixMs?: string | number; skipThreads?: boolean; encoding?: string }, { messages: Array<StoredMessage>;
     hasMore: boolean; scannedSequence?: string }];
   ListChannels: [{ afterChannelId?: string; limit?: number; prefix?: string; joinedOnly?: boolean; query?: string;
-    readerId?: string }, { channels: Array<Channel>; hasMore: boolean }];
+    readerId?: string; withPermissions?: boolean }, { channels: Array<Channel>; hasMore: boolean }];
   ReadRelated: [{ channelId?: string; targetSequences?: ReadonlyArray<string | number>; pageToken?: string;
     /** @deprecated */ encoding?: string }, { messages: Array<StoredMessage>; hasMore: boolean;
     nextPageToken: string }];

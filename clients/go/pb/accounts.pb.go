@@ -896,8 +896,11 @@ func (*ChangePasswordResponse) Descriptor() ([]byte, []int) {
 }
 
 type GetUsersRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	UserIds       []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // 1 to 1000
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	UserIds []string               `protobuf:"bytes,1,rep,name=user_ids,json=userIds,proto3" json:"user_ids,omitempty"` // 1 to 1000
+	// A guest gets only those with whom they share a channel, and the authors of these messages if they may read them.
+	ChannelId     string   `protobuf:"bytes,2,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	Sequences     []uint64 `protobuf:"varint,3,rep,packed,name=sequences,proto3" json:"sequences,omitempty"` // at most 1000
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -935,6 +938,20 @@ func (*GetUsersRequest) Descriptor() ([]byte, []int) {
 func (x *GetUsersRequest) GetUserIds() []string {
 	if x != nil {
 		return x.UserIds
+	}
+	return nil
+}
+
+func (x *GetUsersRequest) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
+}
+
+func (x *GetUsersRequest) GetSequences() []uint64 {
+	if x != nil {
+		return x.Sequences
 	}
 	return nil
 }
@@ -3574,6 +3591,8 @@ type ListAdminEventsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Limit         uint32                 `protobuf:"varint,1,opt,name=limit,proto3" json:"limit,omitempty"`                         // 0 means 100; at most 1000
 	PageToken     string                 `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"` // of the previous response, from any node
+	ActorId       string                 `protobuf:"bytes,3,opt,name=actor_id,json=actorId,proto3" json:"actor_id,omitempty"`       // non-empty: only this actor's events
+	Target        string                 `protobuf:"bytes,4,opt,name=target,proto3" json:"target,omitempty"`                        // non-empty: only events that show the caller this target
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3622,6 +3641,20 @@ func (x *ListAdminEventsRequest) GetPageToken() string {
 	return ""
 }
 
+func (x *ListAdminEventsRequest) GetActorId() string {
+	if x != nil {
+		return x.ActorId
+	}
+	return ""
+}
+
+func (x *ListAdminEventsRequest) GetTarget() string {
+	if x != nil {
+		return x.Target
+	}
+	return ""
+}
+
 type AdminEvent struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	UnixMs  int64                  `protobuf:"varint,1,opt,name=unix_ms,json=unixMs,proto3" json:"unix_ms,omitempty"`
@@ -3629,7 +3662,14 @@ type AdminEvent struct {
 	Method  string                 `protobuf:"bytes,3,opt,name=method,proto3" json:"method,omitempty"`                  // such as "SetRoles"
 	// The id of an account, a group or a channel. That of a private channel is empty for a caller without
 	// `conversations: [manage]`.
-	Target        string `protobuf:"bytes,4,opt,name=target,proto3" json:"target,omitempty"`
+	Target string `protobuf:"bytes,4,opt,name=target,proto3" json:"target,omitempty"`
+	// Which change the method has made, such as "disabled" or "enabled". Absent if the method says it all, and in older
+	// events.
+	//
+	// Types that are valid to be assigned to Change:
+	//
+	//	*AdminEvent_Detail
+	Change        isAdminEvent_Change `protobuf_oneof:"change"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3691,6 +3731,32 @@ func (x *AdminEvent) GetTarget() string {
 	}
 	return ""
 }
+
+func (x *AdminEvent) GetChange() isAdminEvent_Change {
+	if x != nil {
+		return x.Change
+	}
+	return nil
+}
+
+func (x *AdminEvent) GetDetail() string {
+	if x != nil {
+		if x, ok := x.Change.(*AdminEvent_Detail); ok {
+			return x.Detail
+		}
+	}
+	return ""
+}
+
+type isAdminEvent_Change interface {
+	isAdminEvent_Change()
+}
+
+type AdminEvent_Detail struct {
+	Detail string `protobuf:"bytes,5,opt,name=detail,proto3,oneof"`
+}
+
+func (*AdminEvent_Detail) isAdminEvent_Change() {}
 
 type ListAdminEventsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -4918,9 +4984,12 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\fold_password\x18\x01 \x01(\tR\voldPassword\x12!\n" +
 	"\fnew_password\x18\x02 \x01(\tR\vnewPassword\x12#\n" +
 	"\rsecond_factor\x18\x03 \x01(\tR\fsecondFactor\"\x18\n" +
-	"\x16ChangePasswordResponse\",\n" +
+	"\x16ChangePasswordResponse\"i\n" +
 	"\x0fGetUsersRequest\x12\x19\n" +
-	"\buser_ids\x18\x01 \x03(\tR\auserIds\"<\n" +
+	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\x02 \x01(\tR\tchannelId\x12\x1c\n" +
+	"\tsequences\x18\x03 \x03(\x04R\tsequences\"<\n" +
 	"\x10GetUsersResponse\x12(\n" +
 	"\x05users\x18\x01 \x03(\v2\x12.raftogram.v1.UserR\x05users\"\xfb\x01\n" +
 	"\x10ListUsersRequest\x12\x16\n" +
@@ -5093,17 +5162,21 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x0fGetLogoResponse\x12\x14\n" +
 	"\x05image\x18\x01 \x01(\fR\x05image\x12!\n" +
 	"\fcontent_type\x18\x02 \x01(\tR\vcontentType\x12\x19\n" +
-	"\blogo_url\x18\x03 \x01(\tR\alogoUrl\"M\n" +
+	"\blogo_url\x18\x03 \x01(\tR\alogoUrl\"\x80\x01\n" +
 	"\x16ListAdminEventsRequest\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\rR\x05limit\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x02 \x01(\tR\tpageToken\"p\n" +
+	"page_token\x18\x02 \x01(\tR\tpageToken\x12\x19\n" +
+	"\bactor_id\x18\x03 \x01(\tR\aactorId\x12\x16\n" +
+	"\x06target\x18\x04 \x01(\tR\x06target\"\x94\x01\n" +
 	"\n" +
 	"AdminEvent\x12\x17\n" +
 	"\aunix_ms\x18\x01 \x01(\x03R\x06unixMs\x12\x19\n" +
 	"\bactor_id\x18\x02 \x01(\tR\aactorId\x12\x16\n" +
 	"\x06method\x18\x03 \x01(\tR\x06method\x12\x16\n" +
-	"\x06target\x18\x04 \x01(\tR\x06target\"s\n" +
+	"\x06target\x18\x04 \x01(\tR\x06target\x12\x18\n" +
+	"\x06detail\x18\x05 \x01(\tH\x00R\x06detailB\b\n" +
+	"\x06change\"s\n" +
 	"\x17ListAdminEventsResponse\x120\n" +
 	"\x06events\x18\x01 \x03(\v2\x18.raftogram.v1.AdminEventR\x06events\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x15\n" +
@@ -5461,6 +5534,9 @@ func file_raftogram_v1_accounts_proto_init() {
 	}
 	file_raftogram_v1_accounts_proto_msgTypes[23].OneofWrappers = []any{
 		(*CreateTokenResponse_SlackApiUrl)(nil),
+	}
+	file_raftogram_v1_accounts_proto_msgTypes[62].OneofWrappers = []any{
+		(*AdminEvent_Detail)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

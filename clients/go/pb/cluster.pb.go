@@ -275,7 +275,8 @@ type StatusResponse struct {
 	// Empty before version 0.2.0.
 	Commit  string         `protobuf:"bytes,19,opt,name=commit,proto3" json:"commit,omitempty"`
 	Upgrade *UpgradeStatus `protobuf:"bytes,20,opt,name=upgrade,proto3" json:"upgrade,omitempty"` // absent before version 0.2.0
-	Backups *BackupsStatus `protobuf:"bytes,21,opt,name=backups,proto3" json:"backups,omitempty"` // absent without a destination in the section `backups`
+	// Absent without a destination in the section `backups`. An isolated node has it with an empty destination.
+	Backups *BackupsStatus `protobuf:"bytes,21,opt,name=backups,proto3" json:"backups,omitempty"`
 	// Configuration keys that must be the same on all nodes, and are not. Compares the values in effect on this node and
 	// on the members that it is connected to, except those before version 0.3.0.
 	ConfigDifferences []*ConfigDifference `protobuf:"bytes,22,rep,name=config_differences,json=configDifferences,proto3" json:"config_differences,omitempty"`

@@ -3237,15 +3237,16 @@ type SearchMessagesResponse_MatchedForms struct {
 func (*SearchMessagesResponse_MatchedForms) isSearchMessagesResponse_Forms() {}
 
 type ListChannelsRequest struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	AfterChannelId string                 `protobuf:"bytes,1,opt,name=after_channel_id,json=afterChannelId,proto3" json:"after_channel_id,omitempty"`
-	Limit          uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`                             // 0 means 100; at most 1000
-	Prefix         string                 `protobuf:"bytes,3,opt,name=prefix,proto3" json:"prefix,omitempty"`                            // of channel ids
-	JoinedOnly     bool                   `protobuf:"varint,4,opt,name=joined_only,json=joinedOnly,proto3" json:"joined_only,omitempty"` // only what the reader has joined, without archived and hidden channels
-	Query          string                 `protobuf:"bytes,5,opt,name=query,proto3" json:"query,omitempty"`                              // a word of the id, name or topic begins with it, regardless of case and accents
-	ReaderId       string                 `protobuf:"bytes,6,opt,name=reader_id,json=readerId,proto3" json:"reader_id,omitempty"`        // for joined_only; empty: the caller
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	AfterChannelId  string                 `protobuf:"bytes,1,opt,name=after_channel_id,json=afterChannelId,proto3" json:"after_channel_id,omitempty"`
+	Limit           uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`                                            // 0 means 100; at most 1000
+	Prefix          string                 `protobuf:"bytes,3,opt,name=prefix,proto3" json:"prefix,omitempty"`                                           // of channel ids
+	JoinedOnly      bool                   `protobuf:"varint,4,opt,name=joined_only,json=joinedOnly,proto3" json:"joined_only,omitempty"`                // only what the reader has joined, without archived and hidden channels
+	Query           string                 `protobuf:"bytes,5,opt,name=query,proto3" json:"query,omitempty"`                                             // a word of the id, name or topic begins with it, regardless of case and accents
+	ReaderId        string                 `protobuf:"bytes,6,opt,name=reader_id,json=readerId,proto3" json:"reader_id,omitempty"`                       // for joined_only; empty: the caller
+	WithPermissions bool                   `protobuf:"varint,7,opt,name=with_permissions,json=withPermissions,proto3" json:"with_permissions,omitempty"` // each channel has `permissions`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ListChannelsRequest) Reset() {
@@ -3318,6 +3319,13 @@ func (x *ListChannelsRequest) GetReaderId() string {
 		return x.ReaderId
 	}
 	return ""
+}
+
+func (x *ListChannelsRequest) GetWithPermissions() bool {
+	if x != nil {
+		return x.WithPermissions
+	}
+	return false
 }
 
 type ListChannelsResponse struct {
@@ -3418,7 +3426,11 @@ type Channel struct {
 	// Types that are valid to be assigned to Former:
 	//
 	//	*Channel_FormerId
-	Former        isChannel_Former `protobuf_oneof:"former"`
+	Former isChannel_Former `protobuf_oneof:"former"`
+	// Only in a list or a watch with with_permissions: what the caller may do here now, or could reverse. From "read",
+	// "post", "reply", "mention_everyone", "curate" (topic and pins), "moderate", "add_members", "remove_members",
+	// "rename", "archive", "set_policy", "make_private" and "trash". More names may follow.
+	Permissions   []string `protobuf:"bytes,21,rep,name=permissions,proto3" json:"permissions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3636,6 +3648,13 @@ func (x *Channel) GetFormerId() string {
 		}
 	}
 	return ""
+}
+
+func (x *Channel) GetPermissions() []string {
+	if x != nil {
+		return x.Permissions
+	}
+	return nil
 }
 
 type isChannel_Activity interface {
@@ -4797,10 +4816,11 @@ type WatchChannelsRequest struct {
 	JoinedOnly bool                   `protobuf:"varint,3,opt,name=joined_only,json=joinedOnly,proto3" json:"joined_only,omitempty"` // a channel that is left, archived or hidden is reported with is_gone
 	// Reactions, thread-only replies and the joins of others cause no response. So last_sequence and joined_count may
 	// lag until the next one.
-	BadgesOnly    bool `protobuf:"varint,4,opt,name=badges_only,json=badgesOnly,proto3" json:"badges_only,omitempty"`
-	WithHidden    bool `protobuf:"varint,5,opt,name=with_hidden,json=withHidden,proto3" json:"with_hidden,omitempty"` // with joined_only: hidden direct channels are sent too, so that private answers are noticed
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	BadgesOnly      bool `protobuf:"varint,4,opt,name=badges_only,json=badgesOnly,proto3" json:"badges_only,omitempty"`
+	WithHidden      bool `protobuf:"varint,5,opt,name=with_hidden,json=withHidden,proto3" json:"with_hidden,omitempty"`                // with joined_only: hidden direct channels are sent too, so that private answers are noticed
+	WithPermissions bool `protobuf:"varint,6,opt,name=with_permissions,json=withPermissions,proto3" json:"with_permissions,omitempty"` // each channel has `permissions`, and is sent again when they change
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *WatchChannelsRequest) Reset() {
@@ -4864,6 +4884,13 @@ func (x *WatchChannelsRequest) GetBadgesOnly() bool {
 func (x *WatchChannelsRequest) GetWithHidden() bool {
 	if x != nil {
 		return x.WithHidden
+	}
+	return false
+}
+
+func (x *WatchChannelsRequest) GetWithPermissions() bool {
+	if x != nil {
+		return x.WithPermissions
 	}
 	return false
 }
@@ -8184,7 +8211,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\n" +
 	"is_partial\x18\x03 \x01(\bR\tisPartial\x12%\n" +
 	"\rmatched_forms\x18\x04 \x01(\tH\x00R\fmatchedFormsB\a\n" +
-	"\x05forms\"\xc1\x01\n" +
+	"\x05forms\"\xec\x01\n" +
 	"\x13ListChannelsRequest\x12(\n" +
 	"\x10after_channel_id\x18\x01 \x01(\tR\x0eafterChannelId\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x16\n" +
@@ -8192,10 +8219,11 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\vjoined_only\x18\x04 \x01(\bR\n" +
 	"joinedOnly\x12\x14\n" +
 	"\x05query\x18\x05 \x01(\tR\x05query\x12\x1b\n" +
-	"\treader_id\x18\x06 \x01(\tR\breaderId\"d\n" +
+	"\treader_id\x18\x06 \x01(\tR\breaderId\x12)\n" +
+	"\x10with_permissions\x18\a \x01(\bR\x0fwithPermissions\"d\n" +
 	"\x14ListChannelsResponse\x121\n" +
 	"\bchannels\x18\x01 \x03(\v2\x15.raftogram.v1.ChannelR\bchannels\x12\x19\n" +
-	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"\xe8\x05\n" +
+	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"\x8a\x06\n" +
 	"\aChannel\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x12\n" +
@@ -8226,7 +8254,8 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"is_manager\x18\x12 \x01(\bH\x02R\tisManager\x12\x1f\n" +
 	"\n" +
 	"has_guests\x18\x13 \x01(\bH\x03R\thasGuests\x12\x1d\n" +
-	"\tformer_id\x18\x14 \x01(\tH\x04R\bformerIdB\n" +
+	"\tformer_id\x18\x14 \x01(\tH\x04R\bformerId\x12 \n" +
+	"\vpermissions\x18\x15 \x03(\tR\vpermissionsB\n" +
 	"\n" +
 	"\bactivityB\a\n" +
 	"\x05rulesB\t\n" +
@@ -8314,7 +8343,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x0fSetTopicRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x14\n" +
-	"\x05topic\x18\x02 \x01(\tR\x05topic\"\xae\x01\n" +
+	"\x05topic\x18\x02 \x01(\tR\x05topic\"\xd9\x01\n" +
 	"\x14WatchChannelsRequest\x12\x1b\n" +
 	"\treader_id\x18\x01 \x01(\tR\breaderId\x12\x16\n" +
 	"\x06prefix\x18\x02 \x01(\tR\x06prefix\x12\x1f\n" +
@@ -8323,7 +8352,8 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\vbadges_only\x18\x04 \x01(\bR\n" +
 	"badgesOnly\x12\x1f\n" +
 	"\vwith_hidden\x18\x05 \x01(\bR\n" +
-	"withHidden\"\xdc\x01\n" +
+	"withHidden\x12)\n" +
+	"\x10with_permissions\x18\x06 \x01(\bR\x0fwithPermissions\"\xdc\x01\n" +
 	"\rChannelChange\x12/\n" +
 	"\achannel\x18\x01 \x01(\v2\x15.raftogram.v1.ChannelR\achannel\x12/\n" +
 	"\x06unread\x18\x02 \x01(\v2\x17.raftogram.v1.UnreadRowR\x06unread\x12\x17\n" +

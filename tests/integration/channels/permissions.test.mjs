@@ -22,8 +22,8 @@ limits: {per_client: {connections: 1000}}
 search: {enabled: true}
 files: {quota: 64MiB}`;
 
-// ImportChannel finds its channel by the source key. The tests in import/ cover it.
-const WITHOUT_ROW = ['ImportChannel'];
+// ImportChannel finds its channel by the source key. The tests in import/ cover it, and those in guests/ GetUsers.
+const WITHOUT_ROW = ['GetUsers', 'ImportChannel'];
 
 // Most calls are refused, and their stack traces would cost much of the CPU time.
 Error.stackTraceLimit = 0;

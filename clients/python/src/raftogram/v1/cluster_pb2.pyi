@@ -184,7 +184,7 @@ class StatusResponse(_message.Message):
 
     @_builtins.property
     def backups(self) -> Global___BackupsStatus:
-        """absent without a destination in the section `backups`"""
+        """Absent without a destination in the section `backups`. An isolated node has it with an empty destination."""
 
     @_builtins.property
     def config_differences(self) -> _containers.RepeatedCompositeFieldContainer[Global___ConfigDifference]:

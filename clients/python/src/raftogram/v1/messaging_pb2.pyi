@@ -1365,6 +1365,7 @@ class ListChannelsRequest(_message.Message):
     JOINED_ONLY_FIELD_NUMBER: _builtins.int
     QUERY_FIELD_NUMBER: _builtins.int
     READER_ID_FIELD_NUMBER: _builtins.int
+    WITH_PERMISSIONS_FIELD_NUMBER: _builtins.int
     after_channel_id: _builtins.str
     limit: _builtins.int
     """0 means 100; at most 1000"""
@@ -1376,6 +1377,8 @@ class ListChannelsRequest(_message.Message):
     """a word of the id, name or topic begins with it, regardless of case and accents"""
     reader_id: _builtins.str
     """for joined_only; empty: the caller"""
+    with_permissions: _builtins.bool
+    """each channel has `permissions`"""
     def __init__(
         self,
         *,
@@ -1385,10 +1388,11 @@ class ListChannelsRequest(_message.Message):
         joined_only: _builtins.bool = ...,
         query: _builtins.str = ...,
         reader_id: _builtins.str = ...,
+        with_permissions: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_channel_id", b"after_channel_id", "joined_only", b"joined_only", "limit", b"limit", "prefix", b"prefix", "query", b"query", "reader_id", b"reader_id"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_channel_id", b"after_channel_id", "joined_only", b"joined_only", "limit", b"limit", "prefix", b"prefix", "query", b"query", "reader_id", b"reader_id", "with_permissions", b"with_permissions"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -1441,6 +1445,7 @@ class Channel(_message.Message):
     IS_MANAGER_FIELD_NUMBER: _builtins.int
     HAS_GUESTS_FIELD_NUMBER: _builtins.int
     FORMER_ID_FIELD_NUMBER: _builtins.int
+    PERMISSIONS_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     name: _builtins.str
     last_sequence: _builtins.int
@@ -1473,6 +1478,13 @@ class Channel(_message.Message):
 
     @_builtins.property
     def policy(self) -> Global___ChannelPolicy: ...
+    @_builtins.property
+    def permissions(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """Only in a list or a watch with with_permissions: what the caller may do here now, or could reverse. From "read",
+        "post", "reply", "mention_everyone", "curate" (topic and pins), "moderate", "add_members", "remove_members",
+        "rename", "archive", "set_policy", "make_private" and "trash". More names may follow.
+        """
+
     def __init__(
         self,
         *,
@@ -1496,10 +1508,11 @@ class Channel(_message.Message):
         is_manager: _builtins.bool = ...,
         has_guests: _builtins.bool = ...,
         former_id: _builtins.str = ...,
+        permissions: _abc.Iterable[_builtins.str] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "former", b"former", "former_id", b"former_id", "guests", b"guests", "has_guests", b"has_guests", "is_manager", b"is_manager", "last_unix_ms", b"last_unix_ms", "manager", b"manager", "policy", b"policy", "retention", b"retention", "rules", b"rules"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "channel_id", b"channel_id", "creator_id", b"creator_id", "first_sequence", b"first_sequence", "former", b"former", "former_id", b"former_id", "guests", b"guests", "has_guests", b"has_guests", "is_archived", b"is_archived", "is_default", b"is_default", "is_direct", b"is_direct", "is_manager", b"is_manager", "is_private", b"is_private", "joined_count", b"joined_count", "last_sequence", b"last_sequence", "last_unix_ms", b"last_unix_ms", "manager", b"manager", "member_count", b"member_count", "member_ids", b"member_ids", "name", b"name", "policy", b"policy", "retention", b"retention", "rules", b"rules", "stored_bytes", b"stored_bytes", "topic", b"topic"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["activity", b"activity", "channel_id", b"channel_id", "creator_id", b"creator_id", "first_sequence", b"first_sequence", "former", b"former", "former_id", b"former_id", "guests", b"guests", "has_guests", b"has_guests", "is_archived", b"is_archived", "is_default", b"is_default", "is_direct", b"is_direct", "is_manager", b"is_manager", "is_private", b"is_private", "joined_count", b"joined_count", "last_sequence", b"last_sequence", "last_unix_ms", b"last_unix_ms", "manager", b"manager", "member_count", b"member_count", "member_ids", b"member_ids", "name", b"name", "permissions", b"permissions", "policy", b"policy", "retention", b"retention", "rules", b"rules", "stored_bytes", b"stored_bytes", "topic", b"topic"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_activity: _TypeAlias = _typing.Literal["last_unix_ms"]  # noqa: Y015
     _WhichOneofArgType_activity: _TypeAlias = _typing.Literal["activity", b"activity"]  # noqa: Y015
@@ -2054,6 +2067,7 @@ class WatchChannelsRequest(_message.Message):
     JOINED_ONLY_FIELD_NUMBER: _builtins.int
     BADGES_ONLY_FIELD_NUMBER: _builtins.int
     WITH_HIDDEN_FIELD_NUMBER: _builtins.int
+    WITH_PERMISSIONS_FIELD_NUMBER: _builtins.int
     reader_id: _builtins.str
     """empty: the caller; without one, the changes have no `unread`"""
     prefix: _builtins.str
@@ -2066,6 +2080,8 @@ class WatchChannelsRequest(_message.Message):
     """
     with_hidden: _builtins.bool
     """with joined_only: hidden direct channels are sent too, so that private answers are noticed"""
+    with_permissions: _builtins.bool
+    """each channel has `permissions`, and is sent again when they change"""
     def __init__(
         self,
         *,
@@ -2074,10 +2090,11 @@ class WatchChannelsRequest(_message.Message):
         joined_only: _builtins.bool = ...,
         badges_only: _builtins.bool = ...,
         with_hidden: _builtins.bool = ...,
+        with_permissions: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["badges_only", b"badges_only", "joined_only", b"joined_only", "prefix", b"prefix", "reader_id", b"reader_id", "with_hidden", b"with_hidden"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["badges_only", b"badges_only", "joined_only", b"joined_only", "prefix", b"prefix", "reader_id", b"reader_id", "with_hidden", b"with_hidden", "with_permissions", b"with_permissions"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
