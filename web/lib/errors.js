@@ -25,6 +25,7 @@ const BY_REASON = {
   JOINS_INCOMPLETE: 'not all members of this channel are known yet. Choose them one by one',
   TRASH_FULL: 'you have too many channels in the trash. Ask an admin to delete some of them permanently',
   GROUP_NOT_FOUND: 'there is no such group',
+  TOO_MANY_ADDITIONS: 'you have added one of these people to 50 conversations that they have not read yet',
   TOO_MANY_GROUPS: 'there are too many groups. Delete one first',
   GUEST_ENDED: 'their last day as a guest has passed. Change it first',
   TOO_MANY_GUEST_CHANNELS: 'that guest is in too many channels. Remove them from some first',

@@ -1,6 +1,6 @@
 /* The channels that one member has added another person to, and which that person has not opened
- * yet: private ones, and public ones that the member has created. Bounding them keeps a member from
- * filling a colleague's sidebar with channels made for the purpose. */
+ * yet: private ones, group chats, and public ones that the member has created. Bounding them keeps
+ * a member from filling a colleague's sidebar with channels made for the purpose. */
 #ifndef RAFTOGRAM_CHAT_ADDITIONS_H
 #define RAFTOGRAM_CHAT_ADDITIONS_H
 
@@ -27,5 +27,9 @@ struct record_access;
  * application opens rooms for users who may never store a read mark. */
 bool additions_note_private(struct record_access *records, uint64_t life, struct bytes reader_id,
                             struct bytes adder_id);
+/* The same for all `people` of a new direct channel, apart from bots, which have no sidebar. Two
+ * people have only one such channel, so theirs never counts. */
+bool additions_note_direct(struct record_access *records, uint64_t life, struct bytes people,
+                           const uint8_t opener[ACCOUNT_KEY_BYTES]);
 
 #endif

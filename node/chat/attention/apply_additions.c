@@ -2,6 +2,8 @@
 #include "chat/attention/additions.h"
 #include "chat/attention/apply_shared.h"
 
+#include <string.h>
+
 static bool is_unopened(struct record_access *records, const struct reader_key *reader,
                         struct bytes reader_id, const struct addition *addition)
 {
@@ -9,9 +11,10 @@ static bool is_unopened(struct record_access *records, const struct reader_key *
     uint8_t key[ACCOUNT_KEY_BYTES];
     struct channel_member member;
     account_subject_key(reader_id, key);
-    return (joins_get(&at, reader, false).state == JOIN_CURRENT ||
-            records_get_member(records, at.life, key, &member)) &&
-           items_get_mark(&at, reader) <= load_u64(addition->mark);
+    const struct channel_settings settings = joins_get(&at, reader, false);
+    /* Nobody can leave a direct channel, so hiding it counts as that. */
+    return (settings.state == JOIN_CURRENT || records_get_member(records, at.life, key, &member)) &&
+           settings.hidden_until == 0 && items_get_mark(&at, reader) <= load_u64(addition->mark);
 }
 
 bool additions_note(const struct attended *at, struct bytes reader_id,
@@ -50,16 +53,41 @@ bool additions_note(const struct attended *at, struct bytes reader_id,
     return true;
 }
 
+static bool is_person(struct record_access *records, struct bytes id)
+{
+    struct account account;
+    return records_get_account(records, id, &account) && (account.flags & ACCOUNT_IS_BOT) == 0;
+}
+
 bool additions_note_private(struct record_access *records, uint64_t life, struct bytes reader_id,
                             struct bytes adder_id)
 {
-    struct account account;
     uint8_t adder[ACCOUNT_KEY_BYTES];
     if (!attention_has_upkeep(records) || bytes_equal(reader_id, adder_id) ||
-        !records_get_account(records, adder_id, &account) ||
-        (account.flags & ACCOUNT_IS_BOT) != 0) {
+        !is_person(records, adder_id)) {
         return true;
     }
     account_subject_key(adder_id, adder);
     return additions_note(&(struct attended){.records = records, .life = life}, reader_id, adder);
+}
+
+bool additions_note_direct(struct record_access *records, uint64_t life, struct bytes people,
+                           const uint8_t opener[ACCOUNT_KEY_BYTES])
+{
+    if (records->chat->applier.working.command_format < COMMAND_RESTRICTIONS_FORMAT ||
+        account_list_count(people) <= 2) {
+        return true;
+    }
+    struct bytes opener_id = {0};
+    for (struct bytes list = people, id; account_list_next(&list, &id);) {
+        uint8_t key[ACCOUNT_KEY_BYTES];
+        account_subject_key(id, key);
+        opener_id = memcmp(key, opener, sizeof(key)) == 0 ? id : opener_id;
+    }
+    for (struct bytes id; opener_id.size > 0 && account_list_next(&people, &id);) {
+        if (is_person(records, id) && !additions_note_private(records, life, id, opener_id)) {
+            return false;
+        }
+    }
+    return true;
 }

@@ -84,11 +84,16 @@ static enum command_outcome list_newcomers(struct step *step)
                : COMMAND_OK;
 }
 
-/* `adder_id` is that of the command's sender. */
+/* `adder_id` is that of the command's sender. A direct channel needs none. */
 static enum command_outcome count_additions(struct step *step, struct bytes adder_id)
 {
-    if (has_flag(step, CONVERSATION_IS_DIRECT) ||
-        grants_manage_private(claims_read(step->command).grants)) {
+    if (has_flag(step, CONVERSATION_IS_DIRECT)) {
+        return additions_note_direct(&step->members.records, step->members.life,
+                                     step->command->payload, step->command->guard.subject)
+                   ? COMMAND_OK
+                   : COMMAND_TOO_MANY_ADDITIONS;
+    }
+    if (grants_manage_private(claims_read(step->command).grants)) {
         return COMMAND_OK;
     }
     for (size_t i = 0; i < step->entry_count; i++) {

@@ -234,3 +234,30 @@ test('private channels count toward those 50, whether the person is added at cre
   await call('una', 'RemoveChannelMember', { channelId: ids[1] });
   assert.deepEqual([await outcomeOf(open('hal', 'una')), await outcomeOf(add('hal', spare, 'una')), await outcomeOf(open('hal', 'una'))], ['OK', 'OK', FULL]);
 });
+
+test('group chats count toward those 50 until they are read or hidden, except for bots', async () => {
+  const FULL = 'RESOURCE_EXHAUSTED TOO_MANY_ADDITIONS';
+  for (const who of ['zoe', 'tim']) users[who] = await team.join(who, ['host']);
+  const bots = Array.from({ length: 6 }, (_, i) => `extra${i}`);
+  await Promise.all([...bots, 'helper'].map((userId) => team.call(team.root, 'CreateBot', { userId, roles: ['host'] })));
+  /** @type {(who: string, other: string, bits: number) => Promise<string>} */
+  const open = async (who, other, bits) => (await call(who, 'OpenDirect', { userIds: [other, ...bots.filter((_, i) => bits >> i & 1)] })).channel.channelId;
+  /** @type {(who: string, other: string, length: number) => Promise<string[]>} */
+  const openMany = (who, other, length) => Promise.all(Array.from({ length }, (_, i) => open(who, other, i + 1)));
+  const ids = await openMany('zoe', 'tim', 50);
+  assert.equal(await outcomeOf(open('zoe', 'tim', 51)), FULL);
+  assert.equal(await outcomeOf(call('zoe', 'CreatePrivateChannel', { memberIds: ['tim'] })), FULL);
+  assert.equal(await open('zoe', 'tim', 1), ids[0]);
+  await Promise.all([open('zoe', 'tim', 0), open('tim', 'zoe', 60), open('zoe', 'cy', 1)]);
+
+  const { sequence } = await call('zoe', 'SendMessage', { channelId: ids[0], payload: base64('welcome') });
+  await call('zoe', 'SetChannelSettings', { channelId: ids[2], isHidden: true });
+  assert.equal(await outcomeOf(open('zoe', 'tim', 51)), FULL);
+  await call('tim', 'MarkRead', { channelId: ids[0], sequence });
+  await call('tim', 'SetChannelSettings', { channelId: ids[1], isHidden: true });
+  await Promise.all([open('zoe', 'tim', 51), open('zoe', 'tim', 52)]);
+  assert.equal(await outcomeOf(open('zoe', 'tim', 53)), FULL);
+
+  users.helper = { authorization: `Bearer ${(await team.call(team.root, 'CreateToken', { userId: 'helper', name: 'x' })).token}` };
+  await Promise.all([openMany('zoe', 'helper', 51), openMany('helper', 'tim', 51)]);
+});
