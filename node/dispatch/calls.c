@@ -79,6 +79,9 @@ static bool may_be_of_changed_account(const struct work *work)
     if (request->result.outcome == COMMAND_CHANNEL_RESTRICTED) {
         return work->tries == 0 || work->may_lack_claims;
     }
+    if (request->result.outcome == COMMAND_CHANNEL_MOVED) {
+        return work->tries == 0 && work->may_lack_claims;
+    }
     return request->result.outcome == COMMAND_ACCOUNT_CHANGED ||
            (request->result.outcome == COMMAND_NOT_AUTHOR && work->tries == 0 &&
             request->chain == NULL && access_may_lag(&work->call->caller));

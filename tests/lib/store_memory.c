@@ -374,10 +374,12 @@ static void put_channel(struct memory_store *store, const struct store_channel *
     if (row->newest != NULL) {
         struct channel_data old;
         memcpy(&old, row->newest->data, sizeof(old));
-        /* The former id of a channel that has moved has a number of its own. */
+        /* The former id of a channel that has moved has a number of its own. It may have been
+         * created again since. */
         CHECK(old.number == channel->number
                   ? old.state.last_sequence <= channel->state.last_sequence
-                  : channel->state.is_deleted && channel->state.last_sequence == 0);
+                  : (channel->state.is_deleted && channel->state.last_sequence == 0) ||
+                        channel->state.created_index > channel->number);
         store->live_channels -= !old.state.is_deleted;
     }
     store->live_channels += !channel->state.is_deleted;

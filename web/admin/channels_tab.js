@@ -37,7 +37,8 @@ const STATES = {
 const labelOfChannel = (channel) => labelOf({ name: nameOfChannel(channel), isPrivate: channel.isPrivate });
 
 /** @param {Channel} channel */
-const factsOf = ({ joinedCount = 0, storedBytes }) => [plural(joinedCount, 'member'), byteCount(Number(storedBytes))];
+const factsOf = ({ joinedCount = 0, storedBytes, formerId }) =>
+  [plural(joinedCount, 'member'), byteCount(Number(storedBytes)), ...formerId ? [`formerly #${withoutControls(formerId)}`] : []];
 
 /**
  * @param {Admin} admin

@@ -124,10 +124,22 @@ static int choose_id(struct chat *chat, uint64_t index, char id[CREATED_ID_BYTES
     }
 }
 
+static int note_creator(struct chat *chat, uint64_t index, const struct command *command,
+                        struct bytes id, struct overlay_channel *deleted)
+{
+    return command->sender_id.size > 0
+               ? attention_note_creator(chat, index, id, deleted, command->sender_id)
+               : 0;
+}
+
 /* A deleted channel that is created again goes on behind its last sequence. */
 static int create_again(struct chat *chat, uint64_t index, const struct command *command,
                         struct overlay_channel *channel)
 {
+    const int rc = note_creator(chat, index, command, channel_id(channel), channel);
+    if (rc != 0) {
+        return rc;
+    }
     struct store_channel_state state = channel->state;
     state.is_deleted = false;
     state.created_index = index;
@@ -136,6 +148,39 @@ static int create_again(struct chat *chat, uint64_t index, const struct command 
         state.last_timestamp_ms = command->timestamp_ms;
     }
     return change(chat, channel, &state, &command->name);
+}
+
+/* Programs keep cursors under a former id, and derive client ids from it and a sequence even after
+ * the move. So the new channel goes on behind the private one's last sequence. */
+static int create_at_former_id(struct chat *chat, uint64_t index, const struct command *command,
+                               struct overlay_channel *tombstone, enum command_outcome *outcome)
+{
+    *outcome = COMMAND_CHANNEL_MOVED;
+    if (chat->applier.working.command_format < COMMAND_RESTRICTIONS_FORMAT ||
+        !claims_allow_former_id(claims_read(command))) {
+        return 0;
+    }
+    struct private_id memory;
+    struct overlay_channel *moved = NULL;
+    tombstone->pins++;
+    int rc = apply_find_channel(chat, conversation_mark_id(name_bytes(tombstone->name), &memory),
+                                &moved);
+    tombstone->pins--;
+    const bool is_gone = rc == 0 ? moved->state.is_deleted : rc == ERR_NOT_FOUND; /* by a salvage */
+    if (!is_gone) {
+        return rc;
+    }
+    /* A tombstone has no messages, so this skips sequences without changing any count. */
+    struct store_channel_state *state = &tombstone->state;
+    const struct store_channel_state before = *state;
+    state->last_sequence = rc == 0 ? moved->state.last_sequence : 0;
+    state->trimmed_sequence = state->forgotten_sequence = state->last_sequence;
+    rc = create_again(chat, index, command, tombstone);
+    if (rc != 0) {
+        *state = before;
+    }
+    *outcome = COMMAND_OK;
+    return rc;
 }
 
 int apply_add_channel(struct chat *chat, uint64_t index, const struct command *command,
@@ -195,22 +240,20 @@ int apply_create_channel(struct chat *chat, uint64_t index, const struct command
         }
         id = bytes_of_text(chosen);
     }
-    if (rc == 0 && (channel->state.is_trashed || apply_is_tombstone(channel))) {
-        out->outcome = channel->state.is_trashed ? COMMAND_CHANNEL_IN_TRASH : COMMAND_CHANNEL_MOVED;
+    if (rc == 0 && channel->state.is_trashed) {
+        out->outcome = COMMAND_CHANNEL_IN_TRASH;
         return 0;
     }
     bool is_there = rc == 0 && !channel->state.is_deleted;
-    if (!is_there && (rc == 0 || rc == ERR_NOT_FOUND) && command->sender_id.size > 0) {
-        int noted =
-            attention_note_creator(chat, index, id, rc == 0 ? channel : NULL, command->sender_id);
-        rc = noted != 0 ? noted : rc;
-    }
-    if (rc == 0 && !is_there) {
+    if (rc == 0 && apply_is_tombstone(channel)) {
+        rc = create_at_former_id(chat, index, command, channel, &out->outcome);
+    } else if (rc == 0 && !is_there) {
         rc = create_again(chat, index, command, channel);
     } else if (rc == ERR_NOT_FOUND) {
-        rc = apply_add_channel(chat, index, command, id, &channel);
+        rc = note_creator(chat, index, command, id, NULL);
+        rc = rc == 0 ? apply_add_channel(chat, index, command, id, &channel) : rc;
     }
-    if (rc == 0) {
+    if (rc == 0 && out->outcome == COMMAND_OK) {
         answer_channel(&chat->applier, channel, out);
         out->created = !is_there;
     }

@@ -93,6 +93,17 @@ void claims_write(struct claims claims, struct command *command)
                                (claims.grants & GRANT_MANAGE) == 0;
 }
 
+void claims_write_former_id(struct command *creation)
+{
+    creation->claims = SENDER_IS_STATED | SENDER_HAS_MANAGE;
+}
+
+bool claims_allow_former_id(struct claims claims)
+{
+    const struct caller_facts sender = {.grants = claims.grants};
+    return channel_allows(&(struct channel_facts){0}, &sender, CHANNEL_MANAGE);
+}
+
 struct claims claims_read(const struct command *command)
 {
     struct claims claims = claims_unpack(command->reach);
@@ -100,7 +111,7 @@ struct claims claims_read(const struct command *command)
     if (claims_cover_managing(command)) {
         claims.grants |= command->is_creator_only ? GRANT_CREATE : GRANT_MANAGE;
     } else if (command->claims != 0) {
-        claims.is_for_policy = true;
+        claims.is_for_policy = command->kind != COMMAND_CREATE_CHANNEL;
         claims.grants |= map(command->claims, SENDER_HAS_MANAGE, GRANT_MANAGE) |
                          map(command->claims, SENDER_HAS_CREATE, GRANT_CREATE);
     }

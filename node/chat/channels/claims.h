@@ -27,6 +27,10 @@ struct claims {
 void claims_write(struct claims claims, struct command *command);
 struct claims claims_read(const struct command *command);
 
+/* A CREATE_CHANNEL states `manage` only for the former id of a channel that was made private. */
+void claims_write_former_id(struct command *creation);
+bool claims_allow_former_id(struct claims claims);
+
 /* True if it states `moderate`, or else `manage` or `create`, whatever its channel. */
 bool claims_cover_moderating(const struct command *command);
 bool claims_cover_managing(const struct command *command);

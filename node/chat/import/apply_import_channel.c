@@ -39,14 +39,18 @@ static bool find_channel(struct import_view *view, struct bytes stored_id,
     int rc =
         records->rc == 0 ? apply_find_channel(records->chat, stored_id, &channel) : records->rc;
     records_fail(records, rc == ERR_NOT_FOUND ? 0 : rc);
-    if (rc == 0 && channel->state.is_deleted) {
-        out->is_made_private = apply_is_tombstone(channel);
+    if (rc != 0) {
         return false;
     }
-    if (rc == 0) {
+    if (channel->state.is_deleted) {
+        out->is_made_private = apply_is_tombstone(channel);
+    } else {
         *out = import_target_of(channel);
     }
-    return rc == 0;
+    if (records->chat->applier.working.command_format >= COMMAND_RESTRICTIONS_FORMAT) {
+        out->first_life = move_first_life(channel->number, &channel->state);
+    }
+    return !channel->state.is_deleted;
 }
 
 /* ---- members ---- */

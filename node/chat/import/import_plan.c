@@ -128,6 +128,7 @@ static bool follow_binding(struct import_view *view, const struct command *comma
     }
     plan->stored_id = binding.stored_id;
     load(view, plan);
+    plan->target.is_made_private |= binding.life < plan->target.first_life;
     if (skip_made_private(change, plan)) {
         return true;
     }

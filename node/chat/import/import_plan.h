@@ -16,6 +16,7 @@ struct import_target {
     struct store_retention retention;
     bool is_trashed;
     bool is_made_private; /* set although the channel is not found */
+    uint64_t first_life;  /* the same; see move_first_life() */
 };
 
 /* After an error, which they keep in `*rc`, both functions find nothing. */

@@ -138,6 +138,9 @@ static bool find_channel(struct import_view *view, struct bytes stored_id,
                                       .retention = info.retention,
                                       .is_trashed = info.is_trashed};
     }
+    if (reading->rc == 0) {
+        reading->rc = chat_find_first_life(reading->chat, stored_id, &out->first_life);
+    }
     return rc == 0;
 }
 

@@ -2,7 +2,8 @@
  *
  * The channel keeps its number and life, so its messages and records stay as they are. Its former
  * id gets a *tombstone*: a deleted channel without messages, whose name is the new id and whose
- * created_index is the life. That keeps the id reserved, and resolves it in stored records. */
+ * created_index is the life. That keeps the id reserved, and resolves it in stored records.
+ * After the channel's deletion, a holder of `manage` can turn the tombstone into a new channel. */
 #ifndef RAFTOGRAM_CHAT_MOVE_H
 #define RAFTOGRAM_CHAT_MOVE_H
 
@@ -20,6 +21,13 @@
 static inline bool move_is_tombstone(const struct store_channel_state *state, struct bytes name)
 {
     return state->is_deleted && name.size == PRIVATE_ID_BYTES;
+}
+
+/* Only a move gives an id another number. So if a record has this row's id and a life below the
+ * result, the id was made private since, even if it has been created again. */
+static inline uint64_t move_first_life(uint64_t number, const struct store_channel_state *state)
+{
+    return state->created_index != 0 ? number : 0;
 }
 
 /* ---- the value of a COMMAND_MAKE_PRIVATE ---- */

@@ -7,42 +7,78 @@
 #include "chat/records/record_queries.h"
 #include "chat/records/record_type.h"
 
-static int take_id(const struct store_channel_state *state, struct bytes name,
-                   struct private_id *out)
+/* What the row under a public id says about moves. */
+struct id_row {
+    uint64_t first_life;
+    bool is_tombstone;
+    struct private_id moved_to;
+};
+
+static void take_row(uint64_t number, const struct store_channel_state *state, struct bytes name,
+                     struct id_row *out)
 {
-    if (!move_is_tombstone(state, name)) {
-        return ERR_NOT_FOUND;
+    out->first_life = move_first_life(number, state);
+    out->is_tombstone = move_is_tombstone(state, name);
+    if (out->is_tombstone) {
+        (void)conversation_mark_id(name, &out->moved_to);
     }
-    (void)conversation_mark_id(name, out);
-    return 0;
 }
 
-static int find_stored(struct chat *chat, struct bytes former_id, struct private_id *out)
+static int read_stored(struct chat *chat, struct bytes id, struct id_row *out)
 {
     struct chat_read read;
     struct store_channel row;
     int rc = chat_read_begin(chat, &read);
     if (rc == 0) {
-        rc = chat->ops->get_channel(read.read, former_id, &row);
-        rc = rc == 0 ? take_id(&row.state, row.name, out) : rc;
+        rc = chat->ops->get_channel(read.read, id, &row);
+        if (rc == 0) {
+            take_row(row.number, &row.state, row.name, out);
+        }
         chat_read_end(chat, &read);
     }
-    return chat_note_damage(chat, rc);
+    return rc == ERR_NOT_FOUND ? 0 : chat_note_damage(chat, rc);
+}
+
+/* Leaves `*out` as it is if there is no such row. */
+static int read_row(struct chat *chat, struct bytes id, struct id_row *out)
+{
+    if (id.size == 0 || id.size > COMMAND_ID_BYTES_MAX || conversation_is_marked(id) ||
+        !atomic_load(&chat->has_conversations)) {
+        return 0;
+    }
+    pthread_mutex_lock(&chat->lock);
+    const struct overlay_channel *channel = overlay_find_channel(&chat->overlay, id);
+    if (channel != NULL && channel->is_published) {
+        take_row(channel->number, &channel->published, name_bytes(channel->published_name), out);
+    }
+    pthread_mutex_unlock(&chat->lock);
+    return channel != NULL ? 0 : read_stored(chat, id, out);
 }
 
 int chat_find_move(struct chat *chat, struct bytes former_id, struct private_id *out)
 {
-    if (former_id.size == 0 || former_id.size > COMMAND_ID_BYTES_MAX ||
-        conversation_is_marked(former_id) || !atomic_load(&chat->has_conversations)) {
-        return ERR_NOT_FOUND;
+    struct id_row row = {0};
+    const int rc = read_row(chat, former_id, &row);
+    if (!row.is_tombstone) {
+        return rc != 0 ? rc : ERR_NOT_FOUND;
     }
-    pthread_mutex_lock(&chat->lock);
-    const struct overlay_channel *channel = overlay_find_channel(&chat->overlay, former_id);
-    const int rc = channel != NULL && channel->is_published
-                       ? take_id(&channel->published, name_bytes(channel->published_name), out)
-                       : ERR_NOT_FOUND;
-    pthread_mutex_unlock(&chat->lock);
-    return channel != NULL ? rc : find_stored(chat, former_id, out);
+    *out = row.moved_to;
+    return 0;
+}
+
+bool chat_reuses_former_ids(const struct chat *chat)
+{
+    return atomic_load(&chat->command_format) >= COMMAND_RESTRICTIONS_FORMAT;
+}
+
+int chat_find_first_life(struct chat *chat, struct bytes id, uint64_t *out)
+{
+    struct id_row row = {0};
+    const int rc = chat_reuses_former_ids(chat) ? read_row(chat, id, &row) : 0;
+    if (rc == 0) {
+        *out = row.first_life;
+    }
+    return rc;
 }
 
 int chat_find_recorded_channel(struct chat *chat, struct bytes stored_id, struct channel_info *out)

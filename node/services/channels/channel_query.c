@@ -59,6 +59,7 @@ int channel_query_match(struct channel_query *query, struct chat *chat,
         (void)words_fold(bytes_of_text(channel_plain_id(channel)), &query->folded);
     }
     (void)words_fold(bytes_of_text(channel->name), &query->folded);
+    (void)words_fold(conversation.former_id, &query->folded);
     (void)words_fold(conversation.topic, &query->folded);
     if (buf_failed(&query->folded)) {
         return ERR_NOMEM;

@@ -2,6 +2,8 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "chat/attention/attention_queries.h"
+#include "chat/make_private/move_queries.h"
+#include "dispatch/access/sender_claims.h"
 #include "dispatch/handler.h"
 #include "dispatch/subscriptions/channel_rows.h"
 #include "services/channels/channel_query.h"
@@ -20,6 +22,21 @@ static bool take_channel(struct work *work, struct bytes id)
            work_take_channel(work);
 }
 
+/* A node that does not know of the move yet tries again after the refusal. */
+static void claim_former_id(struct work *work, struct command *command)
+{
+    struct chat *chat = work->dispatch->chat;
+    struct private_id moved;
+    if (!claims_allow_former_id(sender_claims_on(work, command->channel_id))) {
+        return;
+    }
+    if (chat_reuses_former_ids(chat) && chat_find_move(chat, command->channel_id, &moved) == 0) {
+        claims_write_former_id(command);
+    } else {
+        work->may_lack_claims = true;
+    }
+}
+
 static bool create_channel_prepare(struct work *work)
 {
     const Raftogram__V1__CreateChannelRequest *request = (const void *)work->call->request;
@@ -32,6 +49,7 @@ static bool create_channel_prepare(struct work *work)
         .has_retention = request->retention != NULL,
         .retention = channel_retention_of(request->retention),
     };
+    claim_former_id(work, &command);
     return work_refuse_command(work, &command) && work_prepare_command(work, &command) &&
            take_channel(work, command.channel_id);
 }

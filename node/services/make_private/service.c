@@ -41,7 +41,8 @@ static const struct command_rule rules[] = {{COMMAND_MAKE_PRIVATE, .check = chec
 /* Dispatch tells only members where a channel has moved (dispatch/access/moved.h). */
 static const struct refusal_row refusals[] = {
     {COMMAND_CHANNEL_MOVED, DISPATCH_ALREADY_EXISTS, "CHANNEL_ID_RESERVED",
-     "this id was used by an earlier channel, and stays reserved: choose another"},
+     "this id was used by an earlier channel, and is reserved: choose another, or ask a holder of "
+     "manage, who can create it once that channel is deleted for good"},
     {COMMAND_DEFAULT_CHANNEL, DISPATCH_FAILED_PRECONDITION, "DEFAULT_CHANNEL",
      "a default channel cannot be made private: remove it from the defaults first"},
     {0},

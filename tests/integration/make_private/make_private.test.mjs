@@ -144,7 +144,9 @@ test('only members learn the new id, on every protocol and from a follower', asy
 
   await team.call(ann, 'DeleteChannel', { channelId: id });
   assert.equal(await outcomeOf(history(bob, channelId)), ABSENT);
-  assert.equal(await outcomeOf(team.call(bob, 'CreateChannel', { channelId })), 'ALREADY_EXISTS CHANNEL_ID_RESERVED');
+  const starter = await team.join('successor', ['starter']);
+  assert.equal(await outcomeOf(team.call(starter, 'CreateChannel', { channelId })), 'ALREADY_EXISTS CHANNEL_ID_RESERVED');
+  assert.equal((await team.grpc(follower, bob, 'CreateChannel', { channelId })).created, true);
 });
 
 test('open streams lead members to the new id, and end for the others as at a deletion', async (t) => {

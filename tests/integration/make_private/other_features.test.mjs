@@ -11,14 +11,15 @@ import { ctl } from '../lib/ctl.mjs';
 import { download, upload } from '../lib/files.mjs';
 import { saveSecret } from '../lib/logins.mjs';
 
-const ROLES = '    keeper: {channels: {"*": [read, send, create, manage]}, conversations: [create], cluster: [users]}';
+const ROLES = `    keeper: {channels: {"*": [read, send, create, manage]}, conversations: [create], cluster: [users]}
+    warden: {channels: {"*": [read, create, manage]}, conversations: [manage]}`;
 const MOVED = 'NOT_FOUND CHANNEL_MOVED';
 const ABSENT = 'NOT_FOUND CHANNEL_NOT_FOUND';
 
 let team, node, ann, bob;
 
 before(async () => {
-  team = await (await Team.create({ size: 1, auth: ROLES, extra: 'files: {quota: 16MiB}' })).start();
+  team = await (await Team.create({ size: 1, auth: ROLES, extra: 'files: {quota: 16MiB}\nsearch: {enabled: true}' })).start();
   [node] = team.cluster.nodes;
   [ann, bob] = await Promise.all([team.join('ann', ['keeper']), team.join('bob')]);
 });
@@ -101,6 +102,12 @@ test('an import is told that its channel was made private, and writes to neither
   const messages = [{ sourceKey: 'm', authorId: 'bob', timestampUnixMs: 1000, payload: base64('old') }];
   for (const channelId of ['imported', id]) await assert.rejects(team.call(ann, 'ImportMessages', { channelId, messages }));
   assert.deepEqual(await history(bob, id), []);
+
+  await team.call(ann, 'DeleteChannel', { channelId: id });
+  for (const method of ['CreateChannel', 'DeleteChannel']) {
+    await team.call(ann, method, { channelId: 'imported' });
+    for (const dryRun of [true, false]) assert.ok((await team.call(ann, 'ImportChannel', { ...request, dryRun })).isMadePrivate, method);
+  }
 });
 
 test('an erasure removes what somebody who was left out has written there', async () => {
@@ -160,4 +167,37 @@ test('raftogramctl prints the new id, and on a terminal says that there is no wa
 
   const { channelId, memberCount } = JSON.parse((await ctl([...command, 'scripted', '-o', 'json'])).stdout);
   assert.deepEqual([channelId.length, memberCount], [34, 1]);
+});
+
+test('a holder of manage creates a former id again once its channel is deleted, and inherits nothing', async () => {
+  const channelId = 'announcements';
+  const RESERVED = 'ALREADY_EXISTS CHANNEL_ID_RESERVED';
+  const wes = await team.join('wes', ['warden']);
+  /** @type {(method: string, request?: object) => Promise<any>} */
+  const byWarden = (method, request = { channelId }) => team.call(wes, method, request);
+  await create(channelId);
+  const { fileId } = await upload(node, channelId, 'secret', { headers: ann });
+  await say(ann, channelId, 'walrus @bob', { fileIds: [fileId], clientMessageId: 'once' });
+  await team.call(ann, 'CreateIncomingHook', { channelId, name: 'old' });
+  const { channelId: id } = await hide(channelId);
+  await say(ann, id, 'private walrus');
+  await team.call(ann, 'UpdateChannel', { channelId: id, name: 'Lunch' });
+  assert.deepEqual((await byWarden('ListChannels', { query: channelId })).channels.map((channel) => channel.channelId), [id]);
+  assert.equal(await outcomeOf(byWarden('CreateChannel')), RESERVED);
+  await team.call(ann, 'TrashChannel', { channelId: id });
+  assert.ok((await byWarden('ListTrash', {})).channels.some(({ channel }) => channel.formerId === channelId));
+  assert.equal(await outcomeOf(byWarden('CreateChannel')), RESERVED);
+  await byWarden('DeleteChannel', { channelId: id });
+  assert.deepEqual([(await byWarden('CreateChannel')).created, (await byWarden('CreateChannel')).created], [true, false]);
+
+  assert.equal((await say(ann, channelId, 'new walrus', { clientMessageId: 'once' })).sequence, '3');
+  assert.deepEqual(await history(bob, channelId), ['new walrus']);
+  assert.equal(await outcomeOf(byWarden('ReadHistory', { channelId, afterSequence: 1 })), 'OUT_OF_RANGE CURSOR_TRIMMED');
+  assert.equal((await download(node, fileId, bob)).status, 404);
+  assert.deepEqual((await byWarden('ListHooks')).hooks, []);
+  assert.deepEqual((await byWarden('ListChannelMembers')).members.map(({ userId }) => userId), ['wes']);
+  assert.doesNotMatch(JSON.stringify(await team.call(bob, 'ListInbox')), /announcements/);
+  await until('the new message alone', async () => (await team.call(bob, 'SearchMessages', { query: 'walrus' })).hits.length === 1);
+  assert.deepEqual(await history(bob, (await hide(channelId)).channelId), ['new walrus']);
+  assert.equal(await outcomeOf(byWarden('CreateChannel')), RESERVED);
 });

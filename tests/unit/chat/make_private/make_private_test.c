@@ -2,6 +2,7 @@
  * the cleanup. */
 #include "chat/attention/mention_list.h"
 #include "chat/channels/claims.h"
+#include "chat/cluster/finalize.h"
 #include "chat/groups/group_queries.h"
 #include "chat/make_private/move.h"
 #include "chat/make_private/move_queries.h"
@@ -139,6 +140,79 @@ static void test_messages_survive_wherever_the_generations_end(void **state)
         settle(&f);
         assert_int_equal(apply(&f, create_command("open", "")).outcome, COMMAND_CHANNEL_MOVED);
         settle(&f);
+        close_lmdb(&f, dir);
+    }
+}
+
+static void use_format_12(struct fixture *f)
+{
+    struct buf encoded = {0};
+    struct command command;
+    finalize_encode_command(COMMAND_RESTRICTIONS_FORMAT, &encoded);
+    assert_int_equal(command_decode(buf_bytes(&encoded), &command), 0);
+    DONE(f, command);
+    buf_finish(&encoded);
+}
+
+static struct command creation_by_manager(void)
+{
+    struct command command = create_command("open", "Again");
+    claims_write_former_id(&command);
+    return command;
+}
+
+static void test_a_former_id_stays_reserved_until_format_12(void **state)
+{
+    struct fixture f;
+    fixture_open(&f);
+    DONE(&f, create_command("open", "Open"));
+    flush(&f);
+    DONE(&f, MOVE(0));
+    DONE(&f, plain("root", COMMAND_DELETE_CHANNEL));
+    assert_int_equal(apply(&f, creation_by_manager()).outcome, COMMAND_CHANNEL_MOVED);
+    use_format_12(&f);
+    assert_int_equal(apply(&f, create_command("open", "")).outcome, COMMAND_CHANNEL_MOVED);
+    assert_true(apply(&f, creation_by_manager()).created);
+    assert_sound(&f);
+    fixture_close(&f);
+}
+
+static void test_a_former_id_is_created_again_wherever_the_generations_end(void **state)
+{
+    enum { STEPS = 3, WAYS = 3 * 3 * 3 };
+    const struct command steps[STEPS] = {MOVE(0), plain("root", COMMAND_DELETE_CHANNEL),
+                                         creation_by_manager()};
+    for (unsigned way = 0; way < WAYS; way++) {
+        struct fixture f;
+        char dir[PATH_MAX];
+        struct message_page *page = NULL;
+        open_lmdb(&f, dir);
+        use_format_12(&f);
+        DONE(&f, create_command("open", "Open"));
+        DONE(&f, send_command("open", "once", "payload 1"));
+        send_many(&f, "open", 1, 299);
+        flush(&f);
+        const struct channel_info former = find_channel(&f, "open");
+        const struct channel_key key = channel_key_of(&former);
+        for (unsigned step = 0, rest = way; step < STEPS; step++, rest /= 3) {
+            DONE(&f, steps[step]);
+            if (rest % 3 == 1) {
+                (void)chat_cut(f.chat);
+            } else if (rest % 3 == 2) {
+                settle(&f);
+            }
+        }
+        assert_false(apply(&f, send_command("open", "once", "payload 301")).deduplicated);
+        send_many(&f, "open", 301, MESSAGES - 1);
+        for (int is_stored = 0; is_stored <= 1; is_stored++) {
+            assert_reads(&f, "open", 300, MESSAGES, MESSAGES, false);
+            assert_int_equal(chat_read_oldest_page(f.chat, &key, 1, &page), ERR_NOT_FOUND);
+            settle(&f);
+        }
+        DONE(&f, in_public(purge(310)));
+        settle(&f);
+        assert_reads(&f, "open", 310, MESSAGES, MESSAGES - 10, false);
+        assert_sound(&f);
         close_lmdb(&f, dir);
     }
 }
@@ -406,6 +480,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_messages_survive_wherever_the_generations_end),
+        cmocka_unit_test(test_a_former_id_stays_reserved_until_format_12),
+        cmocka_unit_test(test_a_former_id_is_created_again_wherever_the_generations_end),
         cmocka_unit_test(test_readers_see_the_move_only_with_the_whole_batch),
         cmocka_unit_test(test_its_cost_does_not_grow_with_the_messages),
         cmocka_unit_test(test_a_refused_move_changes_nothing),
