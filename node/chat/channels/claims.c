@@ -1,4 +1,5 @@
-/* The stored forms of claims. */
+/* The stored forms of claims. No release writes REACH_NAMES_OTHER for a change of the channel or
+ * its members, REACH_ACCESS for an import, or JOINS_BY_CREATOR with JOINS_BY_MANAGE. */
 #include "chat/channels/claims.h"
 
 #include "chat/attention/attention.h"

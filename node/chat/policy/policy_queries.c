@@ -1,14 +1,28 @@
 /* Queries of policies. */
 #include "chat/policy/policy_queries.h"
 
+#include "base/errors.h"
 #include "chat/channels/conversation_queries.h"
 #include "chat/chat_internal.h"
+#include "chat/messages/records.h"
 #include "chat/policy/policy.h"
+#include "chat/records/record_queries.h"
 
 bool chat_may_have_policies(const struct chat *chat)
 {
     return chat_has_conversations(chat) &&
            atomic_load(&chat->command_format) >= COMMAND_TEAM_FORMAT;
+}
+
+bool chat_has_policy(struct chat *chat, struct bytes id)
+{
+    struct channel_info channel;
+    struct conversation conversation = {0};
+    int rc = chat_find_channel(chat, id, &channel);
+    rc = rc == 0 ? CHAT_READ(chat, NULL, &conversation, conversation_record,
+                             channel_info_life(&channel))
+                 : rc;
+    return rc == 0 ? conversation.rules != 0 : rc != ERR_NOT_FOUND;
 }
 
 int chat_find_closed(struct chat *chat, const struct channel_info *channel, bool has_claims,

@@ -75,10 +75,17 @@ static struct claims gather(struct work *work, struct access_view *view,
     return claims;
 }
 
+/* The first try may have failed on a leader of 0.2.0 whose roles grant less. */
+static bool may_have_policy(const struct work *work, struct bytes id)
+{
+    struct chat *chat = work->dispatch->chat;
+    return work->tries == 0 ? chat_may_have_policies(chat) : chat_has_policy(chat, id);
+}
+
 void sender_claims_write(struct work *work, struct access_view *view, struct command *command)
 {
     const bool may_be_restricted = claims_cover_policy(command);
-    const bool is_for_policy = may_be_restricted && chat_may_have_policies(work->dispatch->chat);
+    const bool is_for_policy = may_be_restricted && may_have_policy(work, command->channel_id);
     work->may_lack_claims |= may_be_restricted && !is_for_policy;
     if (!is_for_policy && !claims_cover_moderating(command) && !claims_cover_managing(command) &&
         !may_be_private(work, command->channel_id)) {
@@ -126,14 +133,7 @@ struct claims sender_claims_to_read(const struct auth_rules *rules,
  * that matters. */
 static uint32_t find_unused(struct chat *chat, struct bytes id, struct claims claims)
 {
-    struct channel_info channel;
-    bool is_closed = false;
-    if (!claims.is_for_policy) {
-        return 0;
-    }
-    int rc = chat_find_channel(chat, id, &channel);
-    rc = rc == 0 ? chat_find_closed(chat, &channel, false, &is_closed) : rc;
-    return (rc == 0 || rc == ERR_NOT_FOUND) && !is_closed ? GRANT_MANAGE | GRANT_CREATE : 0;
+    return claims.is_for_policy && !chat_has_policy(chat, id) ? GRANT_MANAGE | GRANT_CREATE : 0;
 }
 
 /* Membership is for apply to decide. */
