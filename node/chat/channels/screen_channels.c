@@ -1,4 +1,5 @@
 /* The log screen's rules for channels, their members and their guests. */
+#include "base/errors.h"
 #include "chat/attention/attention.h"
 #include "chat/attention/join_change.h"
 #include "chat/channels/claims.h"
@@ -112,17 +113,38 @@ static struct conversation read_settings(struct log_screen *screen, uint64_t lif
     return settings;
 }
 
+static bool is_owner(struct log_screen *screen, uint64_t life, const uint8_t *subject)
+{
+    struct conversation settings = {0};
+    struct buf memory = {0};
+    (void)screen_is_found(screen,
+                          CHAT_READ(screen->chat, &memory, &settings, conversation_record, life));
+    const bool is_so = bytes_equal(settings.owner, (struct bytes){subject, ACCOUNT_KEY_BYTES});
+    buf_finish(&memory);
+    return is_so;
+}
+
+static bool was_passed_on(const struct log_screen *screen, uint64_t life)
+{
+    for (size_t at = 0; at < screen->passed_on.size; at += sizeof(life)) {
+        if (load_u64(screen->passed_on.data + at) == life) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A lost owner may have passed the private channel on to any member. */
 bool screen_may_have_owned(struct log_screen *screen, const struct command *command, uint64_t life)
 {
     const struct record_key sender = RECORD_KEY(member_record, life, command->guard.subject);
     const struct conversation settings = read_settings(screen, life);
-    if (life == 0 || (settings.flags & CONVERSATION_IS_DIRECT) != 0) {
+    if (life == 0 || (settings.flags & CONVERSATION_IS_DIRECT) != 0 ||
+        (settings.owner.size > 0 && !was_passed_on(screen, life))) {
         return false;
     }
-    return screen_has_record(screen, sender)
-               ? settings.owner.size == 0 && may_lack_members(screen, life)
-               : screen_may_be_lost(screen, sender);
+    return screen_has_record(screen, sender) ? may_lack_members(screen, life)
+                                             : screen_may_be_lost(screen, sender);
 }
 
 static bool is_deletion(const struct command *command)
@@ -231,15 +253,28 @@ static bool find_revoked(struct log_screen *screen, const struct command *comman
     return screen_may_have_owned(screen, command, life) && screen_has_record(screen, *out);
 }
 
-/* A lost member's messages are admitted only until then. */
-static void note_lost_leaver(struct log_screen *screen, const struct command *command)
+/* A lost member's messages are admitted only until a removal that may have been allowed. */
+static void note_member_change(struct log_screen *screen, const struct command *command)
 {
+    const uint64_t life = screen_find_private(screen, command->channel_id);
+    const bool is_removal = command->kind == COMMAND_REMOVE_MEMBER;
     uint8_t subject[ACCOUNT_KEY_BYTES];
     account_subject_key(command->payload, subject);
-    const struct record_key key =
-        RECORD_KEY(member_record, screen_find_private(screen, command->channel_id), subject);
-    if (screen_has_key(&screen->lost, key) && !screen_has_record(screen, key)) {
+    const struct record_key key = RECORD_KEY(member_record, life, subject);
+    const bool may_be_allowed =
+        (is_removal && memcmp(subject, command->guard.subject, sizeof(subject)) == 0) ||
+        (command->reach & (REACH_MANAGE | REACH_ACCESS)) != 0 ||
+        is_owner(screen, life, command->guard.subject) ||
+        screen_may_have_owned(screen, command, life);
+    if (!may_be_allowed || !may_lack_members(screen, life)) {
+        return;
+    }
+    if (is_removal && screen_has_key(&screen->lost, key) && !screen_has_record(screen, key)) {
         screen_revoke_later(screen, key);
+    }
+    if (is_removal ? is_owner(screen, life, subject) : !screen_has_record(screen, key)) {
+        buf_append_u64(&screen->passed_on, life);
+        screen->rc = buf_failed(&screen->passed_on) ? ERR_NOMEM : screen->rc;
     }
 }
 
@@ -254,8 +289,8 @@ void screen_channel_entry(struct log_screen *screen, const struct command *comma
                       "removes its member but keeps the channel, which may have had others");
         screen_revoke_later(screen, key);
         *data = (struct bytes){0};
-    } else if (command->kind == COMMAND_REMOVE_MEMBER) {
-        note_lost_leaver(screen, command);
+    } else if (command->kind == COMMAND_REMOVE_MEMBER || command->kind == COMMAND_SET_OWNER) {
+        note_member_change(screen, command);
     }
 }
 

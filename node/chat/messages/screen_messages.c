@@ -42,8 +42,9 @@ static bool admit(struct log_screen *screen, const uint8_t *sender, struct comma
     (void)screen_is_found(screen,
                           CHAT_READ(screen->chat, NULL, &settings, conversation_record, life));
     const bool is_restricted =
-        (settings.rules & (RULE_POSTING | RULE_REPLYING | RULE_EVERYONE)) != 0 &&
-        policy_is_post(message);
+        policy_is_post(message)
+            ? (settings.rules & (RULE_POSTING | RULE_REPLYING | RULE_EVERYONE)) != 0
+            : message->message_kind == MESSAGE_EDIT && (settings.rules & RULE_EVERYONE) != 0;
     if (is_restricted || (is_change(message) && !has_own_target(screen, message))) {
         return false;
     }
@@ -89,9 +90,16 @@ void screen_message_entry(struct log_screen *screen, const struct command *comma
 static bool hide_if_moderated(struct log_screen *screen, const struct command *command,
                               struct bytes data, const struct command *message)
 {
+    const uint64_t life = screen_find_private(screen, message->channel_id);
+    const struct record_key sender = RECORD_KEY(member_record, life, command->guard.subject);
+    if (life == 0 || !is_change(message)) {
+        return false;
+    }
     const bool is_doubtful =
-        is_change(message) &&
-        screen_may_have_owned(screen, command, screen_find_private(screen, message->channel_id));
+        has_own_target(screen, message)
+            ? message->message_kind == MESSAGE_DELETE && !screen_has_key(&screen->lost, sender) &&
+                  !screen_has_record(screen, sender) && screen_may_be_lost(screen, sender)
+            : screen_may_have_owned(screen, command, life);
     if (is_doubtful) {
         screen_trash_later(screen, data, message->channel_id);
     }

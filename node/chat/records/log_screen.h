@@ -30,6 +30,7 @@ struct log_screen {
     struct log_screen_keys revoked; /* to be removed; an account only loses its password */
     struct buf to_archive;          /* see struct checker_options */
     struct buf to_trash;            /* channel ids, as a list (account.h) */
+    struct buf passed_on;           /* lives of channels that may have gone to a lost member */
     struct buf reset_links;         /* see screen_accounts.c */
     struct chat *chat;
     uint64_t index; /* these two: of the current entry */

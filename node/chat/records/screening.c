@@ -35,6 +35,7 @@ void log_screen_finish(struct log_screen *screen)
     free(screen->revoked.items);
     store_gaps_finish(&screen->gaps);
     buf_finish(&screen->to_archive);
+    buf_finish(&screen->passed_on);
     buf_finish(&screen->to_trash);
     buf_finish(&screen->reset_links);
     buf_finish(&screen->replacement);

@@ -365,13 +365,17 @@ void keeper_note_last(struct keeper *keeper)
     }
 }
 
+static bool is_other_disk(struct keeper *keeper, const char *last_id)
+{
+    struct backup_success last;
+    const int rc = notes_read_last(keeper->notes, keeper->ownership.node, &last);
+    return rc == ERR_NOT_FOUND || (rc == 0 && strcmp(last.id, last_id) != 0);
+}
+
 static void report_last_gone(struct keeper *keeper)
 {
     const char *id = keeper->inventory.lost_id;
-    struct backup_success last;
-    if (!keeper->board->is_shared &&
-        (notes_read_last(keeper->notes, keeper->ownership.node, &last) != 0 ||
-         strcmp(last.id, id) != 0)) {
+    if (!keeper->board->is_shared && is_other_disk(keeper, id)) {
         log_warn("backups", "the disk lacks the last backup, as if it had been changed",
                  LOG_STR("event", "backup_disk_changed"), LOG_STR("id", id));
         return;

@@ -317,6 +317,20 @@ test('the messages and deletions of a lost member count until the removal', asyn
   assert.deepEqual(messages.filter(({ authorId, payload }) => authorId === 'bob' && payload).map(({ payload }) => atob(payload)), ['kept']);
 });
 
+test('what was refused under a known owner stays without effect, but not what a lost successor has done', async () => {
+  const refused = [
+    await outcome('bob', 'PurgeChannel', { channelId: ids.pair, upToSequence: '1' }),
+    await outcome('bob', 'RemoveChannelMember', { channelId: ids.pair, userId: 'ann' }),
+    await outcome('cyd', 'RemoveChannelMember', { channelId: ids.late, userId: 'bob' }),
+  ];
+  assert.deepEqual(refused, refused.map(() => 'PERMISSION_DENIED FORBIDDEN'));
+  await send('bob', ids.late);
+  await call('ann', 'SetChannelOwner', { channelId: ids.late, userId: 'bob' });
+  await call('bob', 'RemoveChannelMember', { channelId: ids.late, userId: 'cyd' });
+  await lose(member('bob'));
+  assert.deepEqual([await canRead('ann', ids.pair), await hasSent('ann', ids.late), await canRead('cyd', ids.late)], [true, true, false]);
+});
+
 test('a channel outlasts the departure of the only member who is not lost', async () => {
   await call('bob', 'RemoveChannelMember', { channelId: ids.pair, userId: 'bob' });
   await lose(member('ann'));
