@@ -54,14 +54,6 @@ bool work_confirm_caller(struct work *work)
     return true;
 }
 
-void work_name_sender(const struct work *work, struct command *command)
-{
-    const struct principal *caller = work->call->caller.principal;
-    if (caller != NULL) {
-        memcpy(command->guard.subject, caller->standing.key, sizeof(command->guard.subject));
-    }
-}
-
 static void describe_event(struct work *work, struct buf *out)
 {
     struct command command;

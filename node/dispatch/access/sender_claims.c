@@ -4,6 +4,8 @@
 #include "base/errors.h"
 #include "chat/policy/policy_queries.h"
 
+#include <string.h>
+
 #define GRANTS_OF_OUTSIDERS (GRANT_PRIVATE_MANAGE | GRANT_PRIVATE_ACCESS)
 
 static bool is_public(struct chat *chat, struct bytes id)
@@ -25,6 +27,14 @@ bool sender_has_no_channel(struct dispatch *dispatch, struct principal *sender,
 }
 
 /* ---- the node that has the caller ---- */
+
+void work_name_sender(const struct work *work, struct command *command)
+{
+    const struct principal *caller = work->call->caller.principal;
+    if (caller != NULL) {
+        memcpy(command->guard.subject, caller->standing.key, sizeof(command->guard.subject));
+    }
+}
 
 /* A follower leaves it to the leader: waiting here would let the caller's next command overtake. */
 static bool may_know_members(const struct work *work)
