@@ -501,9 +501,10 @@ export class Client {
    * With `joinedOnly`, a channel that is left, archived or hidden is gone.
    * With `badgesOnly`, reactions, thread-only replies and the joins of others are not reported.
    * With `withHidden`, the changes of hidden direct channels come with `isHidden`. `channels` still leaves them out.
+   * With `withPermissions`, each channel has `permissions`, and is reported again when they change.
    */
-  watchChannels(options?: { readerId?: string; prefix?: string; joinedOnly?: boolean; badgesOnly?: boolean; withHidden?: boolean },
-    handlers?: ChannelWatchHandlers): ChannelWatch;
+  watchChannels(options?: { readerId?: string; prefix?: string; joinedOnly?: boolean; badgesOnly?: boolean; withHidden?: boolean;
+    withPermissions?: boolean }, handlers?: ChannelWatchHandlers): ChannelWatch;
   unsubscribe(subscription: Subscription | ChannelWatch): void;
   wake(): void;
   close(): void;

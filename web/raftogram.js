@@ -692,9 +692,9 @@ export class Client {
 
   watchChannels(options = {}, handlers = {}) {
     for (const each of [options, handlers]) requireObject(each, 'watchChannels({prefix}, {onChanges})');
-    const { readerId = '', prefix = '', joinedOnly, badgesOnly, withHidden } = options;
+    const { readerId = '', prefix = '', joinedOnly, badgesOnly, withHidden, withPermissions } = options;
     if (this.#state === 'closed') throw this.#closedError();
-    return this.#start(new ChannelWatch(this, { readerId, prefix, joinedOnly, badgesOnly, withHidden }, handlers));
+    return this.#start(new ChannelWatch(this, { readerId, prefix, joinedOnly, badgesOnly, withHidden, withPermissions }, handlers));
   }
 
   #start(subscription) {

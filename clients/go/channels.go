@@ -52,6 +52,9 @@ type ChannelFilter struct {
 	Prefix     string // of the id
 	Query      string // a word of the id, name or topic begins with it, regardless of case and accents
 	JoinedOnly bool   // what the caller has joined, without archived and hidden channels
+
+	// WithPermissions fills each channel's Permissions. Nodes before 0.3.0 leave it empty.
+	WithPermissions bool
 }
 
 // FindChannels yields the channels that match the filter, ordered by id.
@@ -59,7 +62,7 @@ func (c *Client) FindChannels(ctx context.Context, filter ChannelFilter) iter.Se
 	return pages(func(last *Channel) ([]*Channel, bool, error) {
 		page, err := c.messenger.ListChannels(ctx, &pb.ListChannelsRequest{
 			Prefix: filter.Prefix, Query: filter.Query, JoinedOnly: filter.JoinedOnly,
-			AfterChannelId: last.GetChannelId(), Limit: listPageSize,
+			WithPermissions: filter.WithPermissions, AfterChannelId: last.GetChannelId(), Limit: listPageSize,
 		})
 		return page.GetChannels(), page.GetHasMore(), err
 	})

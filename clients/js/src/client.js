@@ -207,8 +207,8 @@ export class Client extends Core {
 
   /** @type {import('./index.js').Client['channels']} */
   channels(given = {}) {
-    const { prefix, query, joinedOnly, ...options } = checked(given, 'channels({prefix})');
-    return paged(this, 'ListChannels', (page) => page.channels, { prefix, query, joinedOnly },
+    const { prefix, query, joinedOnly, withPermissions, ...options } = checked(given, 'channels({prefix})');
+    return paged(this, 'ListChannels', (page) => page.channels, { prefix, query, joinedOnly, withPermissions },
       ({ channelId }) => ({ afterChannelId: channelId }), options);
   }
 

@@ -206,7 +206,8 @@ export interface Client extends core.Client {
   thread(channelId: string, rootSequence: string | number | bigint, options?: Omit<HistoryOptions, 'current' | 'afterSequence' | 'fromTimeUnixMs'>):
     AsyncGenerator<CurrentMessage, void>;
   /** A word of the id, name or topic begins with `query`. */
-  channels(options?: { prefix?: string; query?: string; joinedOnly?: boolean } & core.CallOptions): AsyncGenerator<core.Channel, void>;
+  channels(options?: { prefix?: string; query?: string; joinedOnly?: boolean; withPermissions?: boolean } & core.CallOptions):
+    AsyncGenerator<core.Channel, void>;
   members(channelId: string, options?: core.CallOptions): AsyncGenerator<core.ChannelMember, void>;
   /** `created` is false if the channel existed. */
   createChannel(channelId: string, options?: { name?: string; retention?: core.Retention } & core.CallOptions):

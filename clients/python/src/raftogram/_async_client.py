@@ -356,10 +356,21 @@ class AsyncClient:
         await self._call("LeaveChannel", pb.LeaveChannelRequest(channel_id=channel_id), pb.ChannelResponse, timeout)
 
     def channels(
-        self, prefix: str = "", *, query: str = "", joined_only: bool = False, timeout: float | None = None
+        self,
+        prefix: str = "",
+        *,
+        query: str = "",
+        joined_only: bool = False,
+        with_permissions: bool = False,
+        timeout: float | None = None,
     ) -> AsyncFeed[pb.Channel]:
-        """Yields the channels that the caller may see, by id. A word of the id, name or topic begins with `query`."""
-        request = pb.ListChannelsRequest(prefix=prefix, query=query, joined_only=joined_only, limit=_PAGE_ITEMS)
+        """Yields the channels that the caller may see, by id. A word of the id, name or topic begins with `query`.
+
+        `with_permissions` fills each channel's `permissions`. Nodes before 0.3.0 leave it empty.
+        """
+        request = pb.ListChannelsRequest(
+            prefix=prefix, query=query, joined_only=joined_only, with_permissions=with_permissions, limit=_PAGE_ITEMS
+        )
         return self._list("ListChannels", request, pb.ListChannelsResponse, "channels", "channel_id", timeout)
 
     async def add_members(
