@@ -158,7 +158,7 @@ const conversations = new Conversations({
   channels,
   goTo,
   onMembers: () => details.follow(),
-  onRights: () => {
+  onVisibleFrom: () => {
     timeline.redraw();
     timeline.scheduleSettle();
     channelsChanged();
@@ -325,6 +325,14 @@ function rightsInOpenChannel() {
 
 let rights = rightsInOpenChannel(); // as last shown
 
+function followRights() {
+  const before = rights;
+  rights = rightsInOpenChannel();
+  if (before.channelId !== rights.channelId || before.granted.join() === rights.granted.join()) return;
+  if (rights.granted.includes('read') && !before.granted.includes('read')) timeline.retry();
+  timeline.redraw();
+}
+
 // A reloaded configuration is not announced. Somebody who may not write here would never find out by trying.
 const RIGHTS_POLL_MS = 5000;
 const RIGHTS_POLLS_IF_ALLOWED = 12; // only every twelfth is made then
@@ -345,12 +353,7 @@ function loginChanged() {
   admin.loginChanged();
   accounts.loginChanged();
   for (const id of ['cluster-button', 'cluster-chip']) byId(id).disabled = !login.allowsOnCluster('status');
-  const before = rights;
-  rights = rightsInOpenChannel();
-  if (before.channelId === rights.channelId && before.granted.join() !== rights.granted.join()) {
-    if (rights.granted.includes('read') && !before.granted.includes('read')) timeline.retry();
-    timeline.redraw();
-  }
+  followRights();
   channelsChanged();
 }
 
@@ -441,9 +444,7 @@ function channelsChanged() {
   const isThere = isOpen && !timeline.isMissing;
   conversations.show(channelId, isThere);
   people.showOthers(channels.get(channelId));
-  const before = rights;
-  rights = rightsInOpenChannel();
-  if (before.channelId === channelId && before.granted.join() !== rights.granted.join()) timeline.redraw(); // it was archived
+  followRights();
   attention.show(isThere ? channels.get(channelId) : undefined);
   const reason = timeline.isMissing ? '' : channels.get(channelId)?.isArchived ? 'This channel is archived.' : 'You do not have permission to write in this channel.';
   composer.allow({ isAllowed: !timeline.isMissing && (!isOpen || rights.granted.includes('send')), label, reason, ...conversations.termsOf(channelId, attention.isOn) });

@@ -256,6 +256,14 @@ export class Login {
     return (this.#identity?.grants ?? []).some(({ conversations = [] }) => conversations.includes(right));
   }
 
+  /**
+   * Whether a role makes the user a manager of the channel, whoever owns it.
+   * @param {{channelId?: string, isPrivate?: boolean}} channel
+   */
+  manages({ channelId, isPrivate }) {
+    return isPrivate ? ['manage', 'access'].some((permission) => this.allowsOnConversations(permission)) : this.allows('manage', channelId);
+  }
+
   allowsOnCluster(right) {
     if (!this.#identity?.subject) return true;
     return (this.#identity.grants ?? []).some(({ cluster = [] }) => cluster.includes(right));

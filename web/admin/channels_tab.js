@@ -2,14 +2,16 @@
 import { backHead } from '../lib/back_head.js';
 import { withoutControls } from '../lib/bidi.js';
 import { labelOf, signOf } from '../people/channel_names.js';
-import { channelPage, nameOfChannel } from '../people/channel_pages.js';
+import { channelPage, findChannel, nameOfChannel } from '../people/channel_pages.js';
 import { channelRowContent } from '../people/channel_picker.js';
 import { make } from '../lib/dom.js';
 import { byteCount, plural } from '../lib/format.js';
 import { CALL_OPTIONS, button, form } from '../lib/forms.js';
 import { openMakePrivate } from '../make_private/make_private_dialog.js';
+import { plainText } from '../markup/markdown.js';
 import { Outcome } from '../lib/outcome.js';
 import { PagedList, filterChoice } from '../lib/paged_list.js';
+import { permits } from '../policy/permissions.js';
 import { openPolicy } from '../policy/policy_dialog.js';
 import { policyText, restrictedRules } from '../policy/rules.js';
 import { section } from '../lib/tabbed_dialog.js';
@@ -41,13 +43,6 @@ const factsOf = ({ joinedCount = 0, storedBytes, formerId }) =>
   [plural(joinedCount, 'member'), byteCount(Number(storedBytes)), ...formerId ? [`formerly #${withoutControls(formerId)}`] : []];
 
 /**
- * @param {Admin} admin
- * @param {Channel} channel
- */
-const mayManage = ({ login }, { channelId, isPrivate }) =>
-  (isPrivate ? ['manage', 'access'].some((permission) => login.allowsOnConversations(permission)) : login.allows('manage', channelId));
-
-/**
  * A section with its one button at the side.
  * @param {string} title
  * @param {string} note
@@ -69,9 +64,12 @@ function managingSections({ client, login }, channel, { redraw, finish }) {
   const label = labelOfChannel(channel);
   /** @type {(id: string, submit: string, action: () => Promise<void>, look?: string) => HTMLElement} */
   const control = (id, submit, action, look = '') => form({ id, submit, action, look });
-  const setDefault = async () => redraw((await client.call('SetChannelDefault', { channelId, isDefault: !isDefault }, CALL_OPTIONS)).channel, 'admin-default');
-  const archive = async () => redraw((await client.call('ArchiveChannel', { channelId, isArchived: !isArchived }, CALL_OPTIONS)).channel, 'admin-archive');
-  const restrict = async () => openPolicy({ client, channel, onDone: (changed) => redraw(changed, 'admin-policy') });
+  /** @type {(changed: Channel, focusId: string) => Promise<void>} A command's result has no permissions. */
+  const reload = async (changed, focusId) =>
+    redraw(await findChannel(client, channelId).catch(() => undefined) ?? { ...changed, permissions: channel.permissions }, focusId);
+  const setDefault = async () => reload((await client.call('SetChannelDefault', { channelId, isDefault: !isDefault }, CALL_OPTIONS)).channel, 'admin-default');
+  const archive = async () => reload((await client.call('ArchiveChannel', { channelId, isArchived: !isArchived }, CALL_OPTIONS)).channel, 'admin-archive');
+  const restrict = async () => openPolicy({ client, channel, onDone: (changed) => reload(changed, 'admin-policy') });
   const makePrivate = () => openMakePrivate({ client, channel, onDone: () => finish(`${label} is now private.`) });
   const undoTrash = async () => {
     await restoreChannel(client, channelId);
@@ -82,17 +80,19 @@ function managingSections({ client, login }, channel, { redraw, finish }) {
     if (outcome === 'trashed') await finish(`${label} is in the trash.`, undoTrash);
     if (outcome === 'deleted') await finish(`${label} is deleted.`);
   };
-  const mayMakePrivate = !isPrivate && login.allows('read', channelId) && login.allowsOnConversations('create');
-  return [
-    setting('Posting', policyText(channel) || 'Everybody in it can post.', control('admin-policy', 'Choose who can post…', restrict)),
-    isPrivate || (isArchived && !isDefault) ? null : setting('Default channel', isDefault ? 'New accounts join it, except guests.' : 'New accounts join the default channels. This is not one.',
+  const maySetDefault = !isPrivate && login.manages(channel) && (isDefault || !isArchived);
+  const sections = [
+    permits(channel, 'set_policy') && setting('Posting', policyText(channel) || 'Everybody in it can post.', control('admin-policy', 'Choose who can post…', restrict)),
+    maySetDefault && setting('Default channel', isDefault ? 'New accounts join it, except guests.' : 'New accounts join the default channels. This is not one.',
       control('admin-default', isDefault ? 'Remove from the defaults' : 'Make it a default', setDefault)),
-    mayMakePrivate ? setting('Privacy', isDefault ? 'A default channel cannot be made private.' : 'It is public. Making it private cannot be undone.',
-      isDefault ? null : control('admin-private', 'Make private…', makePrivate)) : null,
-    setting('Archive', isArchived ? 'It is archived: people can read and search it, but not write.' : 'An archived channel can be read and searched, but nobody can write in it.',
+    permits(channel, 'make_private') ? setting('Privacy', 'It is public. Making it private cannot be undone.', control('admin-private', 'Make private…', makePrivate))
+      : maySetDefault && isDefault && setting('Privacy', 'A default channel cannot be made private.', null),
+    permits(channel, 'archive') && setting('Archive',
+      isArchived ? 'It is archived: people can read and search it, but not write.' : 'An archived channel can be read and searched, but nobody can write in it.',
       control('admin-archive', isArchived ? 'Unarchive' : 'Archive', archive)),
-    setting('Delete', 'It moves to the trash, from where it can be restored for a while.', control('admin-trash', 'Delete…', trash, 'is-warning')),
-  ];
+    permits(channel, 'trash') && setting('Delete', 'It moves to the trash, from where it can be restored for a while.', control('admin-trash', 'Delete…', trash, 'is-warning')),
+  ].flatMap((element) => element || []);
+  return sections.length > 0 ? sections : [section('Settings', 'Your roles do not let you manage this channel.')];
 }
 
 /**
@@ -110,19 +110,17 @@ export function channelsTab(admin, show) {
   };
   /** @type {View['redraw']} */
   const showChannel = (channel, focusId) => {
-    const { channelId, isPrivate, topic } = channel;
+    const { channelId, topic } = channel;
     const head = backHead(() => {
       show([overview]);
       list.focus(channelId, channel);
-    }, signOf(channel, ''), make('bdi', {}, nameOfChannel(channel)), [...factsOf(channel), withoutControls(topic)].filter(Boolean).join(' · '));
-    const mayOpen = !isPrivate || admin.isMemberOf(channelId) || admin.login.allowsOnConversations('access');
+    }, signOf(channel, ''), make('bdi', {}, nameOfChannel(channel)), [...factsOf(channel), withoutControls(plainText(topic))].filter(Boolean).join(' · '));
     const open = button('Open', () => {
       open.closest('dialog')?.close();
       admin.goTo(channelId);
     });
-    if (mayOpen) head.element.append(open);
-    show([head.element, ...mayManage(admin, channel) ? managingSections(admin, channel, { redraw: showChannel, finish })
-      : [section('Settings', 'Your roles do not let you manage this channel.')]]);
+    if (permits(channel, 'read')) head.element.append(open);
+    show([head.element, ...managingSections(admin, channel, { redraw: showChannel, finish })]);
     (/** @type {HTMLElement | null} */ (document.getElementById(focusId)?.querySelector('button')) ?? head).focus();
   };
   /** @param {Channel} channel */
@@ -148,5 +146,5 @@ export function channelsTab(admin, show) {
 /** @param {Admin} admin */
 export const trashTab = (admin) => [
   section('Trash', 'Nobody sees these channels. Restoring one brings back its messages, files, members and webhooks.',
-    trashList({ client: admin.client, mayDelete: (channel) => mayManage(admin, channel) })),
+    trashList({ client: admin.client, mayDelete: (channel) => admin.login.manages(channel) })),
 ];

@@ -323,7 +323,7 @@ export class Attention {
     this.#agreed = '';
     const count = this.#channel?.joinedCount ?? 0;
     if (!this.isOn || count < MANY || isAgreed || !/[@＠](channel|here|all|everyone)/i.test(text)) return false;
-    if (!this.parts.conversations.allows('mentionEveryone', this.#channel?.channelId ?? '')) return false;
+    if (!this.parts.conversations.allows('mention_everyone', this.#channel?.channelId ?? '')) return false;
     withWarnings(async ({ isEveryoneAgreed }) => {
       if (!await isEveryoneAgreed(text, count, original)) return;
       this.#agreed = text;

@@ -101,7 +101,7 @@ export class MentionWarnings {
     // A name at the end of the text is still being typed. The outbox reports on a text that has been sent.
     const doubts = mentions.filter(({ at, typed, candidates }) => candidates && field().value === text && at + typed.length < text.length);
     const everyone = mentions.find((mention) => mention.everyone);
-    const refusal = everyone && refusalOf(channel, 'mentioningEveryone', directory.ownUserId);
+    const refusal = everyone && refusalOf(channel, 'mentioningEveryone');
     this.#doubts.replaceChildren(...doubts.map(doubtLine), ...refusal ? [make('p', {}, `${everyone.typed} notifies nobody here. ${refusal}`)] : []);
     await this.#ask([...new Set(mentions.flatMap(({ userId }) => userId ?? []))], channel);
   }
@@ -118,7 +118,9 @@ export class MentionWarnings {
     const lines = await Promise.all(users.map(async ({ userId, isDisabled }) => {
       if (isDisabled) return [make('p', {}, `${nameText(userId)} cannot read this: the account is disabled.`)];
       if (await this.#isMember(userId, channel)) return [];
-      const mayAdd = !channel.isDirect && !isGuest() && (channel.isPrivate || this.#attention.parts.conversations.allows('manage', channel.channelId));
+      const { conversations } = this.#attention.parts;
+      // Only a guest cannot read a public channel, and adding one there takes `manage`.
+      const mayAdd = conversations.allows('add_members', channel.channelId) && (channel.isPrivate || conversations.allows('manage', channel.channelId));
       const add = !mayAdd ? null : button('Add to the channel', () => this.#add(userId, channel), 'text-button');
       return [make('p', {}, `${nameText(userId)} is not in this conversation, and cannot read this. `, add)];
     }));

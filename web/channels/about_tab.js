@@ -57,7 +57,7 @@ function quickButtons(details, { channelId }) {
 
 /** @type {typeof quickButtons} */
 function topicPart(details, { channelId }) {
-  const { channels, conversations, login } = details.parts;
+  const { channels, conversations } = details.parts;
   const refusal = make('p', { class: 'part-note' });
   const words = make('p', { id: 'details-topic', class: 'topic', dir: 'auto' });
   const text = input('topic-text', { dir: 'auto', autocomplete: 'off', spellcheck: 'true' }, { bytesMax: TOPIC_BYTES_MAX });
@@ -88,7 +88,7 @@ function topicPart(details, { channelId }) {
   const follow = (channel) => {
     const { topic = '' } = channel;
     edit.hidden = !channels.isWatched || !conversations.allows('curate', channelId);
-    setText(refusal, refusalOf(channel, 'curating', login.subject));
+    setText(refusal, refusalOf(channel, 'curating'));
     element.hidden = edit.hidden && !topic;
     if (topic === drawn) return;
     drawn = topic;
@@ -103,13 +103,12 @@ function topicPart(details, { channelId }) {
 /** @type {{offer: Offer, run: (details: Details, channel: Channel) => Promise<unknown>}[]} */
 const CHOICES = [
   {
-    offer: ({ parts: { login, conversations } }, channel) => login.subject !== '' && !channel.isArchived && conversations.allows('govern', channel.channelId) &&
+    offer: ({ parts: { login, conversations } }, channel) => login.subject !== '' && !channel.isArchived && conversations.allows('set_policy', channel.channelId) &&
       ['Choose who can post', policyText(channel) ? 'It is restricted now' : 'For example, make it a channel for announcements'],
     run: async (details, channel) => openPolicy({ client: details.parts.client, channel, onDone: (changed) => details.changed(changed) }),
   },
   {
-    offer: ({ parts: { conversations } }, { channelId, isPrivate, isDefault }) =>
-      !isPrivate && !isDefault && conversations.mayCreatePrivate && conversations.allows('govern', channelId) &&
+    offer: ({ parts: { conversations } }, { channelId }) => conversations.allows('make_private', channelId) &&
       ['Make it private', 'Only the people you choose keep it'],
     run: ({ parts: { client, channels, onMoved } }, channel) => openMakePrivate({
       client,
@@ -128,7 +127,7 @@ const CHOICES = [
       details.changed((await details.parts.client.call('SetChannelDefault', { channelId, isDefault: !isDefault }, CALL_OPTIONS)).channel),
   },
   {
-    offer: ({ parts: { attention, conversations } }, { channelId, isDirect, isArchived }) => attention.isOn && !isDirect && conversations.allows('archive', channelId) &&
+    offer: ({ parts: { attention, conversations } }, { channelId, isArchived }) => attention.isOn && conversations.allows('archive', channelId) &&
       (isArchived ? ['Unarchive the channel', 'It returns to the sidebars of its members'] : ['Archive the channel', 'It can still be read and searched']),
     async run(details, { channelId, isPrivate, isArchived }) {
       const { client, channels } = details.parts;
@@ -160,6 +159,7 @@ function choicesPart(details, opened) {
       run(details, channel).catch((error) => {
         setText(problem, `That did not work. ${describe(error)}`);
         problem.hidden = false;
+        problem.scrollIntoView({ block: 'nearest' });
       });
     }, 'row-button');
     choice.append(make('span', { class: 'row-text' }, title, ' ', note));

@@ -44,6 +44,7 @@ const field = (id, label, note, attributes) => make('div', { class: 'field' },
 export class ChannelSettings {
   #client;
   #allows;
+  #hasLoadFailed = false;
   #nameOf;
   #remove; // asks, and resolves to whether the channel is gone
   #onChanged;
@@ -118,22 +119,26 @@ export class ChannelSettings {
 
   #call(method, params) { return this.#client.call(method, params, { retry: true, timeoutMs: CALL_MS }); }
 
-  async load(channelId) {
-    const mayManage = this.#allows('manage', channelId);
-    this.#managing.hidden = !this.#allows('rename', channelId);
-    this.#managing.querySelector('.limits').hidden = !mayManage;
-    const mayTrash = this.#allows('govern', channelId);
+  // Shows the parts that the user may use.
+  offer(channelId) {
+    this.#managing.hidden = this.#hasLoadFailed || !this.#allows('rename', channelId);
+    this.#managing.querySelector('.limits').hidden = !this.#allows('manage', channelId);
+    const mayTrash = this.#allows('trash', channelId);
     this.#ending.hidden = !mayTrash && !this.#allows('delete', channelId);
     setText(this.#ending.querySelector('p'), mayTrash ? 'It moves to the trash, from where you can restore it for a while.' : 'With all its messages, for everybody.');
-    this.#purging.hidden = !this.#allows('moderate', channelId);
+    this.#purging.hidden = !this.#allows('purge', channelId);
+  }
+
+  async load(channelId) {
     try {
       const { channels } = await this.#call('ListChannels', { prefix: channelId, limit: 1 });
       if (channels[0]?.channelId !== channelId) return; // deleted meanwhile: the page says so
       this.#show(channels[0]);
-      if (mayManage && !isGuest()) this.#hooks.replaceChildren(hookSettings(this.#client, channelId));
+      if (this.#allows('manage', channelId) && !isGuest()) this.#hooks.replaceChildren(hookSettings(this.#client, channelId));
     } catch (error) {
       this.#show({ channelId, name: '', lastSequence: '0', firstSequence: '1', storedBytes: '0' });
-      this.#managing.hidden = true;
+      this.#hasLoadFailed = true;
+      this.offer(channelId);
       this.#fail(error);
     }
     this.element.replaceChildren(this.#facts, this.#problem, this.#managing, this.#hooks, this.#purging, this.#ending);

@@ -34,8 +34,16 @@ const collator = new Intl.Collator(undefined, { numeric: true, sensitivity: 'bas
 // ListChannels shows a holder of `manage` private channels that it cannot read.
 const isPublic = ({ isPrivate }) => !isPrivate;
 
-const detailsOf = ({ isDefault = false, isArchived = false, creatorId = '', joinedCount = 0, policy = null, isManager = false, hasGuests = false }) =>
-  ({ isDefault, isArchived, creatorId, joinedCount, policy, isManager, hasGuests });
+// Marks a channel of a response to `withPermissions`. Null: the node is older. Undefined stays for "not known yet".
+const asListed = (row) => ({ permissions: null, ...row });
+
+// A command's result has no permissions. The known ones stay, with the state that they belong to, until the watch brings
+// both. Only archiving shows at once, since it takes a new watch to report that.
+function detailsOf(row, known) {
+  const { creatorId = '', joinedCount = 0, hasGuests = false, permissions = known?.permissions } = row;
+  const { isDefault = false, isArchived = false, policy = null } = permissions && !row.permissions ? known : row;
+  return { isDefault, isArchived: row.isArchived || isArchived, creatorId, joinedCount, policy, permissions, hasGuests };
+}
 
 // Sorts by name, then by id. Direct channels come first.
 export function compareChannels(a, b) {
@@ -181,7 +189,7 @@ export class Channels {
     this.#misses.set(word, Date.now());
     if (this.#misses.size > MISSES_MAX) this.#misses.delete(this.#misses.keys().next().value);
     await this.#lookUp([word]);
-    const found = this.get(word) ? null : await this.#client.call('ListChannels', { query: word.split(/[-._:/]/)[0] })
+    const found = this.get(word) ? null : await this.#list({ query: word.split(/[-._:/]/)[0] })
       .catch((error) => (isPassing(error) ? null : { channels: [] }));
     const named = found?.channels.filter((channel) => isPublic(channel) && slug(channel.name) === slug(word));
     for (const channel of named ?? []) this.add(channel);
@@ -276,7 +284,7 @@ export class Channels {
       if (this.#takeMoves(changes)) return;
       const { channel, unread } = watch.channels.get(channelId) ?? {};
       if (channel) {
-        this.add(channel);
+        this.add(asListed(channel));
         this.#takeRow(this.get(channelId), unread);
         this.onChange();
       } else if (watch.isComplete && !isLost) {
@@ -284,7 +292,7 @@ export class Channels {
       }
       isLost = !channel && watch.isComplete;
     };
-    this.#preview = { channelId, watch: this.#client.watchChannels({ prefix: channelId }, { onChanges }) };
+    this.#preview = { channelId, watch: this.#client.watchChannels({ prefix: channelId, withPermissions: true }, { onChanges }) };
   }
 
   // Returns whether there were any.
@@ -374,7 +382,7 @@ export class Channels {
     this.#watchPreview();
     this.#memory.accountLevels = this.#isJoinedOnly ? new Map() : null;
     const hasAccount = this.#isJoinedOnly || undefined; // without one, replies in threads count in the channel's badge
-    this.#watch = this.#client.watchChannels({ readerId: this.#readerId, joinedOnly: hasAccount, badgesOnly: hasAccount, withHidden: hasAccount }, {
+    this.#watch = this.#client.watchChannels({ readerId: this.#readerId, joinedOnly: hasAccount, badgesOnly: hasAccount, withHidden: hasAccount, withPermissions: true }, {
       onState: () => { this.#isListed = false; },
       onChanges: (changes, watch) => this.#takeChanges(changes, watch),
       onEnd: () => {
@@ -392,7 +400,7 @@ export class Channels {
     const kept = ids.map((channelId) => watch.channels.get(channelId)).filter((row) => row &&
       (this.#byId.has(row.channel.channelId) || row.channel.isPrivate || (room -= 1) >= 0));
     const before = ids.map((channelId) => this.#byId.get(channelId)?.marks);
-    this.#merge(kept.map(({ channel }) => channel));
+    this.#merge(kept.map(({ channel }) => asListed(channel)));
     for (const { channel: { channelId }, unread } of kept) {
       const channel = this.#byId.get(channelId);
       channel.isNew ??= this.#isSwept;
@@ -442,7 +450,7 @@ export class Channels {
     await this.#lookUp(this.#isLoaded ? [this.#current] : [this.#current, this.#memory.channel]);
     for (let pages = 0; !this.#isSwept || pages < PAGES_A_ROUND; pages += 1) {
       const afterChannelId = this.#after;
-      const { channels, hasMore } = await this.#client.call('ListChannels', { afterChannelId, limit: PAGE });
+      const { channels, hasMore } = await this.#list({ afterChannelId, limit: PAGE });
       const marks = await this.#marks.page(afterChannelId, PAGE, { callsMax: this.#isSwept ? COUNTS_A_PAGE : 1 });
       const counted = this.#isSwept && marks?.isCut ? channels.findLast(({ channelId }) => marks.rows.has(channelId)) : null;
       const last = counted ?? channels.at(-1);
@@ -470,12 +478,17 @@ export class Channels {
     this.#drop(gone.filter(isPublic));
   }
 
+  async #list(params) {
+    const { channels, hasMore } = await this.#client.call('ListChannels', { ...params, withPermissions: true });
+    return { channels: channels.map(asListed), hasMore };
+  }
+
   // Asks for single channels that are needed before their page arrives, or that are in no page.
   async #lookUp(channelIds, isReadable = false) {
     for (const channelId of new Set(channelIds)) {
       if (!channelId || this.get(channelId) || this.#client.state !== 'open') continue;
       try {
-        const { channels } = await this.#client.call('ListChannels', { prefix: channelId, limit: 1 });
+        const { channels } = await this.#list({ prefix: channelId, limit: 1 });
         if (channels[0]?.channelId === channelId && (isReadable || isPublic(channels[0]))) this.add(channels[0]);
       } catch {
         // the next round asks again
@@ -496,7 +509,7 @@ export class Channels {
     const name = titleOf(row, this.#person.name);
     const channel = { channelId, name, topic, isPrivate, isDirect, memberCount, memberIds, firstSequence: Number(row.firstSequence ?? 1) };
     Object.assign(channel, { lastSequence: Number(row.lastSequence), lastUnixMs: Number(row.lastUnixMs ?? 0), unread: 0, mentions: 0, sweep: this.#sweep });
-    Object.assign(channel, detailsOf(row));
+    Object.assign(channel, detailsOf(row, this.get(channelId)));
     channel.unread = this.#memory.unreadIn(channelId, channel.lastSequence);
     channel.sought = [name, ...(isPrivate ? memberIds : [channelId])].join('\n').toLowerCase();
     return channel;
@@ -519,7 +532,7 @@ export class Channels {
         const firstSequence = Math.max(known.firstSequence, channel.firstSequence);
         const lastUnixMs = Math.max(known.lastUnixMs, channel.lastUnixMs);
         const { name, sought, topic, memberCount } = channel;
-        Object.assign(known, { name, sought, topic, memberCount, firstSequence, lastSequence, lastUnixMs }, detailsOf(row));
+        Object.assign(known, { name, sought, topic, memberCount, firstSequence, lastSequence, lastUnixMs }, detailsOf(channel));
       }
       this.#count(known ?? channel);
     }

@@ -6,6 +6,7 @@ import { CALL_OPTIONS } from '../lib/forms.js';
 import { isGuest } from '../guests/guests.js';
 import { lineNodes, plainText } from '../markup/markdown.js';
 import { onDemand } from '../lib/on_demand.js';
+import { permits } from '../policy/permissions.js';
 import { policyText, refusalOf } from '../policy/rules.js';
 import { textBefore } from './read_marks.js';
 import { references } from '../references.js';
@@ -14,11 +15,7 @@ import { references } from '../references.js';
 
 const withDialogs = onDemand(() => import('./conversation_dialogs.js'), { sheet: new URL('../lib/dialogs.css', import.meta.url) });
 
-/** @type {Record<string, string>} */
-const GRANTED_AS = { delete: 'manage', retract: 'send' };
-/** @type {Record<string, import('../policy/rules.js').Rule>} the permissions to send that a channel's policy can take away */
-const RULED_BY = { post: 'posting', curate: 'curating', mentionEveryone: 'mentioningEveryone' };
-const CHECK_PAUSE_MS = 1000; // between two look-ups of the owner, however busy the channel is
+const CHECK_PAUSE_MS = 1000; // between two look-ups of the members, however busy the channel is
 const SMALL_CHANNEL_MAX = 100; // members; up to here that look-up returns all of them
 
 export class Conversations {
@@ -28,7 +25,7 @@ export class Conversations {
   #login;
   #channels;
   #goTo;
-  #onRights;
+  #onVisibleFrom;
   #onMembers;
   #topic = ''; // as drawn
   /** @type {string | null} the open channel, while it can be read */
@@ -46,48 +43,44 @@ export class Conversations {
    * @param {import('../accounts/login.js').Login} options.login
    * @param {import('./channels.js').Channels} options.channels
    * @param {(channelId: string, options?: {replace?: boolean}) => void} options.goTo
-   * @param {() => void} options.onRights called when the user becomes the owner of the open channel or ceases to be,
-   *   and when `visibleFrom` changes
+   * @param {() => void} options.onVisibleFrom called when `visibleFrom` changes
    * @param {() => void} options.onMembers called when `memberChecks` has grown
    */
-  constructor({ client, login, channels, goTo, onRights, onMembers }) {
+  constructor({ client, login, channels, goTo, onVisibleFrom, onMembers }) {
     this.#client = client;
     this.#login = login;
     this.#channels = channels;
     this.#goTo = goTo;
-    this.#onRights = onRights;
+    this.#onVisibleFrom = onVisibleFrom;
     this.#onMembers = onMembers;
     part('new-direct-button').addEventListener('click', () => withDialogs(({ openNewDirect }) => openNewDirect(this.#context(), [])));
   }
 
   /**
-   * Roles decide about a public channel, and membership about a private one. Ownership is known for the open one.
-   * @param {'read' | 'send' | 'moderate' | 'manage' | 'delete' | 'members' | 'rename' | 'archive' | 'retract' | 'add' | 'govern' |
-   *   'post' | 'curate' | 'mentionEveryone'} right `retract` is for deleting one's own messages, also in an archived channel, and `govern` is
-   *   that of the channel's managers
+   * Whether to offer an action. Those that Channel.permissions has no name for follow from a listed one, or from a role.
+   * @param {import('../policy/permissions.js').Permission | 'send' | 'retract' | 'purge' | 'manage' | 'delete'} action `send` is
+   *   for reactions and edits, `retract` for deleting one's own messages, and `manage` for retention, hooks and defaults
    * @param {string} channelId
    * @returns {boolean}
    */
-  allows(right, channelId) {
+  allows(action, channelId) {
     const channel = this.#channels.get(channelId);
-    if (right === 'send' && channel?.isArchived) return false;
-    if (right in RULED_BY) return this.allows('send', channelId) && !refusalOf(channel, RULED_BY[right], this.#login.subject);
-    if (right === 'add') return this.allows('send', channelId) && !isGuest();
-    if (right === 'govern') {
-      if (!this.#channels.isPrivate(channelId)) return this.allows(channel?.isDefault ? 'manage' : 'rename', channelId);
-      return !channel?.isDirect && (Boolean(channelId === this.#channelId && this.#membership?.isOwner) || this.#managesPrivate);
+    const isPrivate = this.#channels.isPrivate(channelId);
+    /** @param {typeof action} other */
+    const may = (other) => this.allows(other, channelId);
+    /** @param {'read' | 'send'} permission members of a private channel and guests need no role for these */
+    const holds = (permission) => isPrivate || isGuest() || this.#login.allows(permission, channelId);
+    switch (action) {
+      case 'send': return !channel?.isArchived && may('retract');
+      case 'retract': return may('post') || may('reply') || (Boolean(channel?.isArchived || refusalOf(channel, 'posting')) && holds('send'));
+      case 'purge': return isPrivate ? may('moderate') : this.#login.allows('moderate', channelId);
+      case 'manage': return isPrivate ? may('rename') : this.#login.manages({ channelId });
+      case 'delete': return this.#login.manages({ channelId, isPrivate });
+      default:
+        if (channel?.permissions !== undefined) return permits(channel, action);
+        // The list has not come yet. Only reading and writing do not wait for it: the outbox also works offline.
+        return action === 'read' ? holds('read') : ['post', 'reply', 'mention_everyone'].includes(action) && holds('send');
     }
-    if (right === 'rename' || right === 'archive') {
-      const isCreator = !channel?.isPrivate && channel?.creatorId && channel.creatorId === this.#login.subject;
-      return this.allows(right === 'rename' ? 'manage' : 'delete', channelId) || Boolean(isCreator && this.#login.allows('create', channelId));
-    }
-    if (!this.#channels.isPrivate(channelId)) {
-      // The cluster shows a guest only the channels that they may use.
-      return isGuest() ? ['read', 'send', 'retract'].includes(right) : this.#login.allows(GRANTED_AS[right] ?? right, channelId);
-    }
-    if (['read', 'send', 'retract'].includes(right) || this.#login.allowsOnConversations('access')) return true;
-    if (channelId === this.#channelId && this.#membership?.isOwner) return true;
-    return ['delete', 'members'].includes(right) && this.#login.allowsOnConversations('manage');
   }
 
   /**
@@ -97,7 +90,7 @@ export class Conversations {
    */
   termsOf(channelId, hasThreads) {
     const channel = this.#channels.get(channelId);
-    const [posting, replying] = /** @type {const} */ (['posting', 'replying']).map((rule) => refusalOf(channel, rule, this.#login.subject));
+    const [posting, replying] = /** @type {const} */ (['posting', 'replying']).map((rule) => refusalOf(channel, rule));
     const mayReply = hasThreads && !replying;
     const refusals = posting ? {
       channel: `${posting} You can ${mayReply ? 'reply in threads and ' : ''}react.`,
@@ -121,9 +114,7 @@ export class Conversations {
   get mayCreatePrivate() { return this.mayCreate && !isGuest(); }
 
   // Whether the user may be a manager of any channel.
-  get mayGovernSome() { return this.mayCreatePrivate || this.#login.mayAllow('create') || this.#login.mayAllow('manage') || this.#managesPrivate; }
-
-  get #managesPrivate() { return ['manage', 'access'].some((permission) => this.#login.allowsOnConversations(permission)); }
+  get mayGovernSome() { return this.mayCreatePrivate || this.#login.mayAllow('create') || this.#login.mayAllow('manage') || this.#login.manages({ isPrivate: true }); }
 
   offer() { part('new-direct-button').hidden = !this.mayCreate; }
 
@@ -209,11 +200,10 @@ export class Conversations {
     try {
       const { members } = await this.#client.call('ListChannelMembers', { channelId, ...page }, CALL_OPTIONS);
       if (channelId !== this.#channelId) return;
-      const wasOwner = this.#membership?.isOwner ?? false;
       const wasVisibleFrom = this.visibleFrom;
       this.#memberIds = isSmall ? members.map(({ userId }) => userId) : [];
       this.#membership = members.find(({ userId }) => userId === me);
-      if (wasOwner !== (this.#membership?.isOwner ?? false) || wasVisibleFrom !== this.visibleFrom) this.#onRights();
+      if (wasVisibleFrom !== this.visibleFrom) this.#onVisibleFrom();
     } catch {
       // The next change or connection asks again.
     }

@@ -30,7 +30,7 @@ function settingsTab(details, { channelId }) {
     },
   });
   settings.load(channelId);
-  return { content: [settings.element] };
+  return { content: [settings.element], follow: () => settings.offer(channelId) };
 }
 
 /** @type {{name: import('./details.js').TabName, view: typeof settingsTab, isOffered?: (details: Details, channel: Channel) => boolean}[]} */
@@ -42,7 +42,7 @@ const TABS = [
   {
     name: 'Settings',
     view: settingsTab,
-    isOffered: ({ parts }, { channelId }) => /** @type {const} */ (['rename', 'moderate', 'delete', 'govern']).some((right) => parts.conversations.allows(right, channelId)),
+    isOffered: ({ parts }, { channelId }) => /** @type {const} */ (['rename', 'purge', 'delete', 'trash']).some((right) => parts.conversations.allows(right, channelId)),
   },
 ];
 

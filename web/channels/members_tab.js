@@ -130,9 +130,9 @@ class MemberList {
 
   #render() {
     const { conversations, people } = this.#details.parts;
-    const { channelId, isPrivate, isDirect } = this.#channel;
-    const mayChange = isPrivate ? !isDirect && conversations.allows('members', channelId) : conversations.allows('govern', channelId);
-    this.#add.hidden = isPrivate ? !isDirect && isGuest() : !conversations.allows('add', channelId);
+    const { channelId, isDirect } = this.#channel;
+    const mayChange = conversations.allows('remove_members', channelId);
+    this.#add.hidden = !isDirect && !conversations.allows('add_members', channelId);
     if (this.#present) {
       setText(this.#count, plural(this.#details.memberCount ?? 0, 'member'));
       this.#present.element.hidden = this.#present.show(this.#members) === 0;

@@ -9,7 +9,7 @@ const PAUSE_MS = 1000; // between two loads, however busy the channel is
 
 /** @type {(details: import('./details.js').Details, channel: import('./details.js').Channel) => import('./details_panel.js').View} */
 export function pinsTab(details, { channelId }) {
-  const { client, channels, conversations, attention, login } = details.parts;
+  const { client, channels, conversations, attention } = details.parts;
   const list = make('ul', { id: 'pin-list', tabindex: '-1' });
   const status = make('p', { class: 'part-note', role: 'status' }, 'Loading…');
   const refusal = make('p', { class: 'part-note' });
@@ -42,8 +42,8 @@ export function pinsTab(details, { channelId }) {
   }
 
   async function follow() {
-    setText(refusal, refusalOf(channels.get(channelId), 'curating', login.subject));
-    const state = `${channels.stateOf([channelId])} ${[...attention.pins]} ${refusal.textContent}`;
+    setText(refusal, refusalOf(channels.get(channelId), 'curating'));
+    const state = `${channels.stateOf([channelId])} ${[...attention.pins]} ${conversations.allows('curate', channelId)}`;
     if (isBusy || state === loadedState) return;
     isBusy = true;
     loadedState = state;

@@ -36,7 +36,7 @@ export class Suggestions {
 
   constructor({ client, channels, conversations, timeline, person, commandsOf }) {
     this.#commandsOf = commandsOf;
-    this.#mayMentionEveryone = () => conversations.allows('mentionEveryone', timeline.channelId);
+    this.#mayMentionEveryone = () => conversations.allows('mention_everyone', timeline.channelId);
     groups.onChange(() => this.#refresh());
     this.#mentionable = new Mentionable({
       client,

@@ -152,7 +152,7 @@ export class ThreadPanel {
   /** The channel's policy may leave only one kind of reply. */
   #offerAlso(isChosen = this.#alsoInChannel.checked && !this.#alsoInChannel.disabled) {
     const channel = this.#channels.get(this.#timeline.channelId);
-    const [posting, replying] = /** @type {const} */ (['posting', 'replying']).map((rule) => refusalOf(channel, rule, this.#person.name));
+    const [posting, replying] = /** @type {const} */ (['posting', 'replying']).map((rule) => refusalOf(channel, rule));
     this.#also.hidden = !this.#attention.isOn || !this.#composer.isAllowed;
     this.#alsoInChannel.disabled = Boolean(posting || replying);
     this.#alsoInChannel.checked = !posting && (Boolean(replying) || isChosen);

@@ -34,7 +34,7 @@ export const nameOfChannel = (channel) => titleOf(channel, '') || channel.channe
  */
 export async function channelPage(client, afterChannelId, text, isWanted) {
   const [query = '', ...others] = [...text.match(WORD) ?? []].sort((a, b) => b.length - a.length);
-  const { channels, hasMore } = await client.call('ListChannels', { query, afterChannelId, limit: PAGE }, CALL_OPTIONS);
+  const { channels, hasMore } = await client.call('ListChannels', { query, afterChannelId, limit: PAGE, withPermissions: true }, CALL_OPTIONS);
   return {
     items: channels.filter((channel) =>
       !channel.isDirect && isWanted(channel) && hasWords(`${channel.channelId} ${channel.name} ${channel.topic}`, others.join(' '))),
@@ -48,6 +48,6 @@ export async function channelPage(client, afterChannelId, text, isWanted) {
  * @returns {Promise<Channel | undefined>}
  */
 export async function findChannel(client, channelId) {
-  const { channels: [channel] } = await client.call('ListChannels', { prefix: channelId, limit: 1 }, CALL_OPTIONS);
+  const { channels: [channel] } = await client.call('ListChannels', { prefix: channelId, limit: 1, withPermissions: true }, CALL_OPTIONS);
   return channel?.channelId === channelId ? channel : undefined;
 }

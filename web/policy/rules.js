@@ -1,7 +1,8 @@
-// What a channel's policy lets the user do, and the words for it.
+// The words for a channel's policy.
+import { permits } from './permissions.js';
 
 /** @typedef {'posting' | 'replying' | 'mentioningEveryone' | 'curating'} Rule */
-/** @typedef {Pick<import('../raftogram.js').Channel, 'policy' | 'isManager'>} Ruled */
+/** @typedef {Pick<import('../raftogram.js').Channel, 'policy' | 'permissions' | 'isArchived'>} Ruled */
 
 /** @type {Record<Rule, string>} what each rule is about, after "can" */
 export const ACTIONS = {
@@ -10,6 +11,8 @@ export const ACTIONS = {
   mentioningEveryone: 'notify everybody',
   curating: 'change the topic and pins',
 };
+
+const PERMISSIONS = /** @type {const} */ ({ posting: 'post', replying: 'reply', mentioningEveryone: 'mention_everyone', curating: 'curate' });
 
 export const RULES = /** @type {Rule[]} */ (Object.keys(ACTIONS));
 
@@ -30,9 +33,8 @@ export function policyText(channel, rules = restrictedRules(channel)) {
  * Why the policy forbids it to the user; empty if it does not.
  * @param {Ruled | undefined} channel
  * @param {Rule} rule
- * @param {string} me
  */
-export function refusalOf(channel, rule, me) {
-  const isRefused = channel?.policy?.[rule] === 'RESTRICTED' && !channel.isManager && !channel.policy.posterIds.includes(me);
+export function refusalOf(channel, rule) {
+  const isRefused = channel?.policy?.[rule] === 'RESTRICTED' && !channel.isArchived && !permits(channel, PERMISSIONS[rule]);
   return isRefused ? policyText(channel, [rule]) : '';
 }

@@ -37,7 +37,7 @@ export class TrashControls {
     const { client, channels, conversations, tell } = this.#parts;
     const isPrivate = channels.isPrivate(channelId);
     const channel = { channelId, label: labelOf({ name: channels.nameOf(channelId), isPrivate }) };
-    if (!conversations.allows('govern', channelId)) return await deleteForGood(client, channel) !== '';
+    if (!conversations.allows('trash', channelId)) return await deleteForGood(client, channel) !== '';
     const outcome = await trashChannel(client, channel);
     const undo = () => this.restore(channelId).catch((error) => tell(`It was not restored: ${explain(error)}.`, undo));
     if (outcome === 'trashed') tell(`${isPrivate ? 'The channel' : channel.label} is in the trash.`, undo);

@@ -58,3 +58,25 @@ test('a message on its way when the policy changes keeps its text, and can be se
   await press(page, 'Retry', '#outbox');
   await see(page, '#messages', 'too late');
 });
+
+test('the creator of a channel is not offered to archive it while it is a default', async () => {
+  await scene.channel('plans', scene.ann);
+  const setDefault = (isDefault) => scene.root.call('SetChannelDefault', { channelId: 'plans', isDefault }, RETRY);
+  const page = await scene.open(scene.ann, '#plans');
+  await openDetails(page);
+  const archive = page.getByRole('button', { name: 'Archive the channel' });
+  await archive.waitFor();
+  await setDefault(true);
+  await see(page, '#details-dialog', 'New people join it automatically');
+  const choices = () => page.locator('.details-choices b:visible').allTextContents();
+  assert.deepEqual(await choices(), ['Leave the channel']);
+
+  // A command's result has no permissions, and changes no offer.
+  await press(page, 'Add a topic');
+  await page.fill('#topic-text', 'next year');
+  await press(page, 'Save', '#topic-form');
+  await page.getByRole('button', { name: 'Edit the topic' }).waitFor();
+  assert.deepEqual(await choices(), ['Leave the channel']);
+  await setDefault(false);
+  await archive.waitFor();
+});
