@@ -102,7 +102,8 @@ static int note_failed_mail(const struct arguments *arguments, const Raftogram__
 {
     const Raftogram__V1__CreateInviteResponse none = RAFTOGRAM__V1__CREATE_INVITE_RESPONSE__INIT;
     tally->failed_count++;
-    tally->relay_failure_count += strstr(failure->message, "recipient") == NULL;
+    tally->relay_failure_count += strcmp(failure->reason, "MAIL_FAILED") == 0 &&
+                                  strstr(failure->message, "recipient") == NULL;
     print_row(arguments, user, &none, failure->message);
     if (tally->relay_failure_count < RELAY_FAILURES_MAX) {
         return 0;
@@ -132,7 +133,8 @@ static int invite(struct cluster *cluster, const struct arguments *arguments,
     Raftogram__V1__CreateInviteResponse *response;
     int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
     if (code != 0) {
-        if (strcmp(cluster_last_error(cluster)->reason, "MAIL_FAILED") == 0) {
+        if (strcmp(cluster_last_error(cluster)->reason, "MAIL_FAILED") == 0 ||
+            strcmp(cluster_last_error(cluster)->reason, "EMAIL_OF_DISABLED_USER") == 0) {
             return note_failed_mail(arguments, user, cluster_last_error(cluster), tally);
         }
         if (strcmp(cluster_last_error(cluster)->reason, "TOO_MANY_TOKENS") == 0) {

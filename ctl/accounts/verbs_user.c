@@ -91,6 +91,10 @@ static int create_invite(struct cluster *cluster, const struct arguments *argume
     Raftogram__V1__CreateInviteResponse *response;
     code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
     if (code != 0) {
+        if (request.email[0] != '\0' &&
+            strcmp(cluster_last_error(cluster)->reason, "EMAIL_OF_DISABLED_USER") == 0) {
+            complain("%s was not invited", request.email);
+        }
         return code;
     }
     code = guests_check_invite(cluster, &request, response->token_id);

@@ -393,6 +393,17 @@ static void list_claim_names(json_t *object, struct auth_claims *out)
     }
 }
 
+/* Even an address that claims nothing can restrict a newcomer. */
+static bool requests_email(const struct auth_oidc *oidc)
+{
+    for (size_t i = 0; i < oidc->scope_count; i++) {
+        if (strcmp(oidc->scopes[i], "email") == 0) {
+            return true;
+        }
+    }
+    return oidc->links_verified_email;
+}
+
 static void describe_claims(const struct check *check, const struct principal *person,
                             struct auth_claims *out)
 {
@@ -405,7 +416,7 @@ static void describe_claims(const struct check *check, const struct principal *p
     *out = (struct auth_claims){
         .is_incomplete = lacks_roles || find_claim(check, "name") == NULL ||
                          find_name(check, oidc->username_claims[0])[0] == '\0' ||
-                         (oidc->links_verified_email && person->profile.email[0] == '\0'),
+                         (requests_email(oidc) && person->profile.email[0] == '\0'),
         .lacks_configured = (lacks_roles && uses_roles) || !has_username(check) || lacks_email,
     };
     list_claim_names(check->token->claims, out);

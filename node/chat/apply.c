@@ -5,6 +5,7 @@
 #include "base/checksum.h"
 #include "base/errors.h"
 #include "chat/accounts/apply_accounts.h"
+#include "chat/accounts/apply_addresses.h"
 #include "chat/admin_events/admin_event.h"
 #include "chat/apply_base.h"
 #include "chat/apply_record_access.h"
@@ -102,6 +103,24 @@ void chat_apply_begin(struct chat *chat)
     pthread_mutex_unlock(&chat->lock);
 }
 
+/* The first command of a format finds the indexes that the format adds, and they stay even if it is
+ * refused. After an error, the next attempt writes the same records. */
+static int prepare_format(struct chat *chat, unsigned format, uint64_t now_ms)
+{
+    struct store_meta *working = &chat->applier.working;
+    if (format < COMMAND_RESTRICTIONS_FORMAT ||
+        working->command_format >= COMMAND_RESTRICTIONS_FORMAT ||
+        !atomic_load(&chat->account_changes.has_accounts)) {
+        return 0;
+    }
+    working->command_format = format;
+    const int rc = addresses_build_indexes(chat, now_ms);
+    if (rc == 0) {
+        apply_settle_changes(chat);
+    }
+    return rc;
+}
+
 int chat_apply(struct chat *chat, uint64_t index, uint64_t term, struct bytes data,
                struct command_result *out)
 {
@@ -131,18 +150,23 @@ int chat_apply(struct chat *chat, uint64_t index, uint64_t term, struct bytes da
     struct store_meta *working = &chat->applier.working;
     const uint64_t hash_before = working->content_hash;
     const uint64_t from_before = working->content_from;
+    const uint32_t format_before = working->command_format;
     begin_contents(working, index);
     pthread_mutex_lock(&chat->lock);
     const size_t memory_before = chat->overlay.active->memory_bytes;
     meter_begin(&chat->applier.meter, index, data.size);
-    int rc = has_command ? apply_command(chat, type, &command, &result) : 0;
+    int rc = prepare_format(chat, command_format(data),
+                            has_command ? (uint64_t)command.timestamp_ms : 0);
+    if (rc == 0 && has_command) {
+        rc = apply_command(chat, type, &command, &result);
+    }
     if (rc == 0 && result.outcome == COMMAND_OK) {
         apply_settle_changes(chat);
     } else {
         apply_drop_changes(chat);
     }
     if (rc == 0) {
-        if (command_format(data) > working->command_format) {
+        if (command_format(data) > format_before) {
             working->command_format = command_format(data);
             atomic_store(&chat->command_format, working->command_format);
         }
@@ -158,6 +182,7 @@ int chat_apply(struct chat *chat, uint64_t index, uint64_t term, struct bytes da
     } else {
         working->content_hash = hash_before;
         working->content_from = from_before;
+        working->command_format = format_before;
     }
     return chat_note_damage(chat, rc);
 }

@@ -3,6 +3,7 @@
 
 #include "base/array.h"
 #include "base/errors.h"
+#include "chat/accounts/addresses.h"
 #include "chat/guests/guest.h"
 #include "chat/push/push.h"
 
@@ -109,6 +110,27 @@ void records_put_value(struct record_access *records, const struct record_type *
         record_value_encode(type, value, &encoded);
     }
     records_put_buf(records, key, &encoded);
+}
+
+/* ---- addresses ---- */
+
+static void put_marks(struct record_access *records, struct address_keys keys, bool is_added)
+{
+    for (size_t i = 0; i < keys.count && records_has_address_indexes(records); i++) {
+        records_put(records, keys.keys[i], bytes_of_text(is_added ? "1" : ""));
+    }
+}
+
+void records_index_address(struct record_access *records, const struct account *account,
+                           bool is_added)
+{
+    put_marks(records, address_keys_of_account(account), is_added);
+}
+
+void records_index_invite(struct record_access *records, const struct account_token *token,
+                          bool is_added)
+{
+    put_marks(records, address_keys_of_token(token), is_added);
 }
 
 /* ---- accounts ---- */
@@ -225,6 +247,10 @@ void records_put_account(struct record_access *records, const struct account *be
         count_email(records, before, false);
         count_email(records, after, true);
     }
+    if (!bytes_equal(before->email, after->email) || before->flags != after->flags) {
+        records_index_address(records, before, false);
+        records_index_address(records, after, true);
+    }
     if (!bytes_equal(before->folded, after->folded)) {
         index_name(records, before, false);
         index_name(records, after, true);
@@ -298,6 +324,16 @@ static bool is_chosen(const struct account_owned *item, const struct records_cho
            (choice->only == NULL || has_id(item, choice->only)) && !has_id(item, choice->except);
 }
 
+static void remove_token(struct record_access *records, const struct account_owned *item)
+{
+    struct account_token invite;
+    if (item->kind == ACCOUNT_INVITE && records_has_address_indexes(records) &&
+        records_get_token(records, item->id, &invite)) {
+        records_index_invite(records, &invite, false);
+    }
+    records_put(records, RECORD_KEY(token_record, item->id), (struct bytes){0});
+}
+
 /* Removes the chosen tokens and the expired ones. The others go to `kept`. `choice` may be NULL.
  * Returns true if it removed any. */
 static bool sift(struct record_access *records, struct bytes owner,
@@ -309,7 +345,7 @@ static bool sift(struct record_access *records, struct bytes owner,
     for (size_t i = 0; i < list.size / sizeof(*items); i++) {
         uint64_t expires_ms = load_u64(items[i].expires_ms);
         if (is_chosen(&items[i], choice) || records_is_expired(records, expires_ms)) {
-            records_put(records, RECORD_KEY(token_record, items[i].id), (struct bytes){0});
+            remove_token(records, &items[i]);
             has_revoked |= items[i].kind != ACCOUNT_INVITE;
         } else {
             buf_append(kept, &items[i], sizeof(items[i]));
@@ -403,6 +439,7 @@ bool records_add_token(struct record_access *records, const struct account_token
     buf_append(&list, &item, sizeof(item));
     records_put_buf(records, key_of_owner(token->owner), &list);
     records_put_token(records, token);
+    records_index_invite(records, token, true);
     if (count >= limits[token->kind] && token->kind == ACCOUNT_SESSION) {
         records_end_tokens(records, token->owner, (struct records_choice){.only = oldest});
         return true;

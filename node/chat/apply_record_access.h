@@ -66,6 +66,18 @@ void records_put_account(struct record_access *records, const struct account *be
 /* Returns how many enabled accounts have the role. */
 uint64_t records_count_role(struct record_access *records, struct bytes role);
 
+/* ---- the indexes of accounts/addresses.h, which follow accounts and tokens by themselves ---- */
+
+static inline bool records_has_address_indexes(const struct record_access *records)
+{
+    return records->chat->applier.working.command_format >= COMMAND_RESTRICTIONS_FORMAT;
+}
+
+void records_index_address(struct record_access *records, const struct account *account,
+                           bool is_added);
+void records_index_invite(struct record_access *records, const struct account_token *token,
+                          bool is_added);
+
 /* ---- standings ---- */
 
 struct account_standing records_get_standing(struct record_access *records, struct bytes subject);

@@ -131,7 +131,7 @@ static void take_factor(struct input *input, struct buf *out)
     buf_finish(&inner);
 }
 
-/* The operations include two that are unknown. */
+/* The operations include one that is unknown. */
 static void take_mail(struct input *input, struct buf *out)
 {
     const uint8_t what = take_u8(input);

@@ -15,6 +15,7 @@ const PROBLEMS = {
   USER_DISABLED: 'This account is disabled. Ask an admin to enable it.',
   USER_EXISTS: 'This username is taken. Choose another one.',
   INVITE_INVALID: 'This link has expired, was withdrawn or was already used. Ask an admin for a new one.',
+  EMAIL_OF_DISABLED_USER: 'A disabled account has this address. Enable that account instead.',
   EMAIL_TAKEN: 'Another account has this address.',
   BACKUP_FAILED: 'The backup has failed.',
   MAIL_DISABLED: 'This server sends no mail.',

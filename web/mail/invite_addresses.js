@@ -12,13 +12,16 @@ const PAGE = 1000;
 
 /**
  * @param {Client} client
- * @returns {Promise<Map<string, User>>} the enabled accounts, by address
+ * @returns {Promise<Map<string, User>>} the accounts, by address; an enabled one if several share it
  */
 async function accountsByAddress(client) {
   const found = new Map();
   for (let afterUserId = '', hasMore = true; hasMore;) {
     const page = await client.call('ListUsers', { afterUserId, limit: PAGE }, CALL_OPTIONS);
-    for (const user of page.users) if (user.email && !user.isDisabled) found.set(addressKey(user.email), user);
+    for (const user of page.users) {
+      const key = addressKey(user.email ?? '');
+      if (key && (!user.isDisabled || !found.has(key))) found.set(key, user);
+    }
     afterUserId = page.users.at(-1)?.userId ?? '';
     hasMore = page.hasMore;
   }
@@ -34,6 +37,7 @@ function recipientOf({ address, text, isRepeated }, user) {
   if (!address) return { label: text, note: '', whyNot: text.includes('@') ? 'invalid address' : 'no address', isProblem: true };
   if (isRepeated) return { label: address, note: text, whyNot: 'listed twice' };
   if (!user) return { label: address, note: text, invite: { email: address } };
+  if (user.isDisabled) return { label: address, note: `@${user.userId}`, whyNot: 'account is disabled', isProblem: true };
   if (!user.isUnclaimed) return { label: address, note: `@${user.userId}`, whyNot: 'has an account' };
   return { label: address, note: `Gets the account @${user.userId}, with its roles and channels`, invite: { userId: user.userId } };
 }

@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "chat/accounts/account_email.h"
+#include "chat/accounts/apply_addresses.h"
 #include "chat/accounts/apply_identities.h"
 #include "chat/admin_events/admin_event.h"
 #include "chat/apply_record_access.h"
@@ -113,6 +114,9 @@ static void create_account(struct step *step, struct bytes id, struct bytes role
 
 static void update_account(struct step *step, const struct account *after)
 {
+    if (step->account.email.size > 0 && !account_has_email(&step->account, after->email)) {
+        addresses_release(&step->records, &step->account);
+    }
     records_put_account(&step->records, &step->account, after);
     step->account = *after;
 }
@@ -202,6 +206,17 @@ static bool is_invited_email_taken(struct step *step, struct bytes email)
                                   &step->account, email);
 }
 
+/* An enabled account may keep an address that it shares with a disabled one. */
+static bool is_invite_for_disabled(struct step *step, const struct account_token *invite)
+{
+    if (invite->email.size > 0 && !account_has_email(&step->account, invite->email)) {
+        return addresses_has_disabled(&step->records, invite->email);
+    }
+    const bool is_addressed = invite->email.size > 0 || invite->mailing == ACCOUNT_MAILED;
+    return is_addressed && has_flag(&step->account, ACCOUNT_IS_DISABLED) &&
+           records_has_address_indexes(&step->records);
+}
+
 /* An admin who mails an invite vouches for the address. */
 static void take_invited_email(const struct account_token *invite, struct account *account)
 {
@@ -219,7 +234,8 @@ static enum command_outcome reset_password(struct step *step, const struct accou
     const struct account_change *change = step->change;
     if ((change->user_id.size > 0 && !bytes_equal(change->user_id, invite->user_id)) ||
         !load_account(step, invite->user_id) ||
-        step->account.password_index > invite->created_index) {
+        step->account.password_index > invite->created_index ||
+        is_invite_for_disabled(step, invite)) {
         return COMMAND_INVITE_INVALID;
     }
     if (records_lacks_second_factor(&step->records, &step->account)) {
@@ -266,6 +282,13 @@ static bool redeem(struct step *step, struct account_token *invite)
     return true;
 }
 
+static bool is_corrected_to_guest(struct step *step, const struct account_token *invite)
+{
+    const struct account_token newest = addresses_check(&step->records, invite->email).invite;
+    return invite->is_guest == 0 && newest.is_guest != 0 &&
+           newest.created_index > invite->created_index;
+}
+
 static enum command_outcome apply_register(struct step *step)
 {
     struct bytes id = step->change->user_id;
@@ -275,6 +298,10 @@ static enum command_outcome apply_register(struct step *step)
     }
     if (invite.user_id.size > 0) {
         return reset_password(step, &invite);
+    }
+    /* A replaced invite is still stored if it predates the index, or the new mail is under way. */
+    if (is_invite_for_disabled(step, &invite) || is_corrected_to_guest(step, &invite)) {
+        return COMMAND_INVITE_INVALID;
     }
     if (!account_is_id(id)) {
         return COMMAND_REFUSED;
@@ -291,6 +318,7 @@ static enum command_outcome apply_register(struct step *step)
         struct account after = step->account;
         take_invited_email(&invite, &after);
         update_account(step, &after);
+        addresses_end_invites(&step->records, &after);
     }
     invites_admit(&step->records, &invite, id, &step->notices);
     return open_session(step);
@@ -414,8 +442,8 @@ static void take_profile(struct step *step)
 static enum command_outcome admit_newcomer(struct step *step)
 {
     const struct account_change *change = step->change;
-    if (change->is_extended && (change->options & ACCOUNT_WITH_CLAIM) != 0 &&
-        records_find_claimable(&step->records, change->email, &step->account)) {
+    const bool may_claim = change->is_extended && (change->options & ACCOUNT_WITH_CLAIM) != 0;
+    if (may_claim && records_find_claimable(&step->records, change->email, &step->account)) {
         if (change->token.size == 0) {
             return COMMAND_IDENTITY_TAKEN;
         }
@@ -423,7 +451,21 @@ static enum command_outcome admit_newcomer(struct step *step)
         take_profile(step);
         return COMMAND_OK;
     }
-    create_account(step, find_free_id(step), change->roles, ACCOUNT_IS_EXTERNAL);
+    const struct address_check known = addresses_check(&step->records, change->email);
+    const bool may_redeem = may_claim && change->token.size > 0 && known.invite.hash.size > 0;
+    if (known.is_refused) {
+        return COMMAND_USER_DISABLED;
+    }
+    if (known.is_guest && !may_redeem) {
+        return COMMAND_EMAIL_TAKEN;
+    }
+    step->guest_until_ms = known.guest_until_ms;
+    create_account(step, find_free_id(step), change->roles,
+                   ACCOUNT_IS_EXTERNAL | (known.is_guest ? ACCOUNT_IS_GUEST : 0u));
+    if (known.is_guest) {
+        addresses_end_invites(&step->records, &step->account);
+        invites_admit(&step->records, &known.invite, step->account.id, &step->notices);
+    }
     records_put(&step->records, RECORD_KEY(identity_record, change->proof.data), step->account.id);
     return COMMAND_OK;
 }
@@ -604,14 +646,16 @@ static enum command_outcome apply_import(struct step *step)
     if (records_get_account(records, records_get(records, source), &step->account)) {
         return COMMAND_OK;
     }
-    const bool is_disabled = (change->options & ACCOUNT_WITH_DISABLED) != 0;
+    const struct address_check known = addresses_check(records, change->email);
+    const bool is_disabled = (change->options & ACCOUNT_WITH_DISABLED) != 0 || known.is_refused;
     step->is_imported = (change->options & ACCOUNT_WITH_EXISTING) == 0;
     if (step->is_imported) {
         const bool is_bot = (change->options & ACCOUNT_WITH_BOT) != 0;
+        step->guest_until_ms = known.guest_until_ms;
         create_account(step, find_free_id(step), change->roles,
                        (is_bot ? ACCOUNT_IS_BOT : ACCOUNT_IS_UNCLAIMED) |
                            (is_disabled ? ACCOUNT_IS_DISABLED : 0u) |
-                           (is_for_guest(change) ? ACCOUNT_IS_GUEST : 0u));
+                           (is_for_guest(change) || known.is_guest ? ACCOUNT_IS_GUEST : 0u));
     } else if (!records_get_account(records, change->user_id, &step->account)) {
         return COMMAND_USER_NOT_FOUND;
     }
@@ -619,6 +663,7 @@ static enum command_outcome apply_import(struct step *step)
         struct account_standing standing = records_get_standing(records, step->account.id);
         standing.is_disabled = true;
         records_put_standing(records, step->account.id, &standing);
+        addresses_end_invites(records, &step->account);
     }
     records_put(records, source, step->account.id);
     return COMMAND_OK;
@@ -691,6 +736,9 @@ static enum command_outcome set_disabled(struct step *step, bool is_disabled)
         struct account after = step->account;
         after.flags ^= ACCOUNT_IS_DISABLED;
         update_account(step, &after);
+        if (is_disabled) {
+            addresses_end_invites(&step->records, &after);
+        }
     }
     standing.is_disabled = is_disabled;
     standing.restricted_index = is_disabled ? step->records.index : standing.restricted_index;
@@ -802,7 +850,10 @@ static enum command_outcome apply_create_invite(struct step *step)
     if (is_invited_email_taken(step, invite.email)) {
         return COMMAND_EMAIL_TAKEN;
     }
-    if (is_reset && invite.email.size > 0) {
+    if (is_invite_for_disabled(step, &invite)) {
+        return COMMAND_EMAIL_OF_DISABLED_USER;
+    }
+    if (is_reset && invite.email.size > 0 && !records_has_address_indexes(&step->records)) {
         records_replace_addressed_invite(&step->records, change->user_id,
                                          (struct bytes){invite.hash.data, ACCOUNT_KEY_BYTES});
     }
@@ -816,6 +867,9 @@ static enum command_outcome apply_create_invite(struct step *step)
     enum command_outcome outcome =
         invites_find_channels(&step->records, change->actor, change->channels, &channels);
     invite.channels = buf_bytes(&channels);
+    if (outcome == COMMAND_OK && invite.mailing == ACCOUNT_NOT_MAILED) {
+        addresses_settle_invite(&step->records, &invite);
+    }
     if (outcome == COMMAND_OK && !records_add_token(&step->records, &invite)) {
         outcome = COMMAND_TOO_MANY_TOKENS;
     }

@@ -35,6 +35,7 @@ static bool is_doubtful_account_grant(struct log_screen *screen,
                !screen_has_record(screen, RECORD_KEY(account_record, id));
     case ACCOUNT_IMPORT: /* it would bring an erased person back */
         return screen_may_lack_any(screen, &imported_user_record) ||
+               (change->email.size > 0 && screen_may_lack_any(screen, &erased_identity_record)) ||
                screen_may_lack_any(screen, &hash_key_record);
     case ACCOUNT_SET_DISABLED: /* the account may have been erased, or a guest */
         return (change->options & ACCOUNT_WITH_DISABLED) == 0 &&

@@ -32,6 +32,7 @@ static bool is_complete(const struct mail_change *change)
         return (change->user_id.size == 0 || account_is_id(change->user_id)) &&
                bytes_is_utf8(change->purpose) && bytes_is_utf8(change->error);
     case MAIL_REVOKE_INVITE:
+    case MAIL_SETTLE_INVITE:
         return change->hash.size == ACCOUNT_HASH_BYTES;
     default:
         return change->operation == MAIL_NOTE_SUCCESS;

@@ -83,6 +83,7 @@ enum mail_operation {
     MAIL_NOTE_FAILURE = 4,  /* user_id or none, purpose, error */
     MAIL_NOTE_SUCCESS = 5,
     MAIL_REVOKE_INVITE = 6, /* hash; of one whose mail has failed */
+    MAIL_SETTLE_INVITE = 7, /* hash; of one whose mail was accepted. Refused before format 12 */
 };
 
 struct mail_change {

@@ -1,6 +1,7 @@
 /* The command of mail, and its rules. */
 #include "base/errors.h"
 #include "chat/accounts/account_email.h"
+#include "chat/accounts/apply_addresses.h"
 #include "chat/admin_events/admin_event.h"
 #include "chat/apply_record_access.h"
 #include "chat/command_type.h"
@@ -96,6 +97,7 @@ static enum command_outcome confirm_email(struct step *step)
     }
     if (!account_has_email(&after, pending.email)) {
         after.password_index = records->index; /* ends the links that would reset it */
+        addresses_release(records, &step->account);
         records_add_admin_event(records,
                                 &(struct admin_event){.actor_id = after.id,
                                                       .method = bytes_of_text("ConfirmEmail"),
@@ -155,6 +157,19 @@ static enum command_outcome revoke_invite(struct step *step)
     return COMMAND_OK;
 }
 
+static enum command_outcome settle_invite(struct step *step)
+{
+    struct account_token invite;
+    if (!records_has_address_indexes(&step->records)) {
+        return COMMAND_REFUSED;
+    }
+    if (records_get_token(&step->records, step->change.hash.data, &invite) &&
+        invite.mailing == ACCOUNT_MAILED && bytes_equal(invite.hash, step->change.hash)) {
+        addresses_settle_invite(&step->records, &invite);
+    }
+    return COMMAND_OK;
+}
+
 static const struct {
     const char *name;
     enum command_outcome (*rule)(struct step *step);
@@ -165,6 +180,7 @@ static const struct {
     [MAIL_NOTE_FAILURE] = {"note_failure", note_failure},
     [MAIL_NOTE_SUCCESS] = {"note_success", note_success},
     [MAIL_REVOKE_INVITE] = {"revoke_invite", revoke_invite},
+    [MAIL_SETTLE_INVITE] = {"settle_invite", settle_invite},
 };
 
 static int apply(struct chat *chat, const struct command *command, struct command_result *out)
@@ -186,7 +202,8 @@ static struct command_footprint footprint(const struct command *command)
 {
     struct mail_change change;
     const bool is_urgent =
-        mail_change_decode(command->value, &change) == 0 && change.operation == MAIL_REVOKE_INVITE;
+        mail_change_decode(command->value, &change) == 0 &&
+        (change.operation == MAIL_REVOKE_INVITE || change.operation == MAIL_SETTLE_INVITE);
     return command_footprint_of(is_urgent ? FOOTPRINT_URGENT : FOOTPRINT_GROWS, 6);
 }
 

@@ -2,6 +2,7 @@
 #include "chat/people/apply_erasure.h"
 
 #include "base/errors.h"
+#include "chat/accounts/apply_addresses.h"
 #include "chat/accounts/apply_identities.h"
 #include "chat/attention/apply_attention.h"
 #include "chat/attention/apply_preferences.h"
@@ -65,6 +66,7 @@ static enum command_outcome begin(struct step *step)
     if (get_erasure(step) && step->erasure.has_messages >= change->has_messages) {
         return COMMAND_OK;
     }
+    addresses_release(&step->records, &account);
     records_erase_account(&step->records, &account, change->items);
     if (account_is_guest(&account)) {
         guests_end(&step->records, change->user_id);

@@ -168,6 +168,13 @@ bool checker_has_any(struct checker *checker, const struct record_type *type)
     return checker_next(checker, &walk);
 }
 
+unsigned checker_command_format(struct checker *checker)
+{
+    struct store_meta meta = {0};
+    (void)checker_ok(checker, checker->store->ops->read_meta(checker->read, &meta));
+    return meta.command_format;
+}
+
 uint64_t checker_applied_index(struct checker *checker)
 {
     struct store_meta meta = {0};

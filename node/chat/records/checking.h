@@ -60,6 +60,8 @@ bool checker_has_any(struct checker *checker, const struct record_type *type);
 #define CHECKER_DECODE(type, record, out) (void)RECORD_DECODE(type, (record)->value, out)
 
 uint64_t checker_applied_index(struct checker *checker);
+/* The newest that was applied. */
+unsigned checker_command_format(struct checker *checker);
 
 /* A channel that is not deleted. Valid until the callback returns. */
 struct checked_channel {

@@ -3,6 +3,7 @@
 
 /* Each ends with NULL. */
 extern const struct record_type *const account_records[];
+extern const struct record_type *const address_records[];
 extern const struct record_type *const channel_records[];
 extern const struct record_type *const member_records[];
 extern const struct record_type *const message_records[];
@@ -40,7 +41,7 @@ static const struct record_type *const *const features[] = {
     group_records,         guest_records,       trash_records,  move_records,
     organization_records,  admin_event_records, mail_records,   notification_records,
     second_factor_records, app_records,         slack_records,  ticket_records,
-    interaction_records,
+    interaction_records,   address_records,
 };
 
 const struct record_type *record_type_at(size_t index)

@@ -135,6 +135,10 @@ static void take_result(const struct node_request *request, struct dispatch *dis
         dispatch_status_set(&enrolment->status, DISPATCH_UNAUTHENTICATED, "TOKEN_INVALID",
                             "an account is prepared for the token's address: log in to the web UI "
                             "once to claim it");
+    } else if (request->result.outcome == COMMAND_EMAIL_TAKEN) {
+        dispatch_status_set(&enrolment->status, DISPATCH_UNAUTHENTICATED, "TOKEN_INVALID",
+                            "this address belongs to a guest: use your invite link or your "
+                            "password, or ask an admin");
     } else if (request->result.outcome != COMMAND_OK) {
         dispatch_status_of_refusal(request->result.outcome, &enrolment->status);
     } else if (request->result.items.size == 0) { /* a block has followed the issuer */

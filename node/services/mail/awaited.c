@@ -1,4 +1,4 @@
-/* Waits for a mail, and revokes the invite of one that has failed. */
+/* Waits for a mail, and then settles or revokes its invite. */
 #include "services/mail/awaited.h"
 
 #include "base/errors.h"
@@ -17,19 +17,19 @@ struct awaited_mail {
     struct work *work;
     const uint8_t *invite_hash;
     void (*respond)(struct work *work);
-    struct mail_proposal revocation;
+    struct mail_proposal proposal;
 };
 
 static void end_with_failure(struct awaited_mail *awaited)
 {
     dispatch_finish_work(awaited->work, NULL);
-    mail_proposal_finish(&awaited->revocation);
+    mail_proposal_finish(&awaited->proposal);
     free(awaited);
 }
 
 static void on_revoked(struct node_request *request)
 {
-    struct awaited_mail *awaited = CONTAINER_OF(request, struct awaited_mail, revocation.request);
+    struct awaited_mail *awaited = CONTAINER_OF(request, struct awaited_mail, proposal.request);
     if (request->outcome != NODE_OK) {
         char id[2 * ACCOUNT_KEY_BYTES + 1];
         hex_write(awaited->invite_hash, ACCOUNT_KEY_BYTES, id);
@@ -39,28 +39,63 @@ static void on_revoked(struct node_request *request)
     end_with_failure(awaited);
 }
 
+static void propose(struct awaited_mail *awaited, enum mail_operation operation,
+                    void (*done)(struct node_request *request))
+{
+    struct work *work = awaited->work;
+    mail_encode_command(&(struct mail_change){.operation = operation,
+                                              .hash = {awaited->invite_hash, ACCOUNT_HASH_BYTES}},
+                        &awaited->proposal.command);
+    mail_propose(work->dispatch, &awaited->proposal, dispatch_owner_of(&work->call->caller), done);
+}
+
 /* The call has its status. A relay that refuses a mail has seen the code, and one that stalls may
  * still deliver it. */
 static void fail(struct awaited_mail *awaited)
 {
-    struct work *work = awaited->work;
-    const struct dispatch_caller *caller = &work->call->caller;
     if (awaited->invite_hash == NULL) {
         end_with_failure(awaited);
         return;
     }
-    mail_encode_command(&(struct mail_change){.operation = MAIL_REVOKE_INVITE,
-                                              .hash = {awaited->invite_hash, ACCOUNT_HASH_BYTES}},
-                        &awaited->revocation.command);
-    mail_propose(work->dispatch, &awaited->revocation, dispatch_owner_of(caller), on_revoked);
+    propose(awaited, MAIL_REVOKE_INVITE, on_revoked);
+}
+
+static void end_with_success(struct awaited_mail *awaited)
+{
+    awaited->respond(awaited->work);
+    mail_proposal_finish(&awaited->proposal);
+    free(awaited);
+}
+
+static void on_settled(struct node_request *request)
+{
+    struct awaited_mail *awaited = CONTAINER_OF(request, struct awaited_mail, proposal.request);
+    if (request->outcome == NODE_OK) {
+        end_with_success(awaited);
+        return;
+    }
+    dispatch_status_set(&awaited->work->call->status, DISPATCH_UNAVAILABLE, "MAIL_FAILED",
+                        "the mail was sent, but earlier invites may still work: send it again");
+    end_with_failure(awaited);
+}
+
+/* The address's earlier invites end only now, so a failed mail leaves the person a working link. */
+static void succeed(struct awaited_mail *awaited)
+{
+    struct store_meta meta;
+    chat_get_meta(awaited->work->dispatch->chat, &meta);
+    if (awaited->invite_hash != NULL && meta.command_format >= COMMAND_RESTRICTIONS_FORMAT) {
+        propose(awaited, MAIL_SETTLE_INVITE, on_settled);
+    } else {
+        end_with_success(awaited);
+    }
 }
 
 static void on_done(const struct mail *mail)
 {
     struct awaited_mail *awaited = mail->context;
     if (mail->outcome == MAIL_ACCEPTED) {
-        awaited->respond(awaited->work);
-        free(awaited);
+        succeed(awaited);
         return;
     }
     dispatch_status_set(&awaited->work->call->status, DISPATCH_UNAVAILABLE, "MAIL_FAILED", "%s",

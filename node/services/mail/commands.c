@@ -32,6 +32,8 @@ const struct refusal_row mail_refusals[] = {
      "an account may ask for three such mails an hour: use the last one, or try again later"},
     {COMMAND_EMAIL_TAKEN, DISPATCH_ALREADY_EXISTS, "EMAIL_TAKEN",
      "another account has this address: use another one, or ask an admin"},
+    {COMMAND_EMAIL_OF_DISABLED_USER, DISPATCH_FAILED_PRECONDITION, "EMAIL_OF_DISABLED_USER",
+     "a disabled account has this address: enable that account, or erase it first"},
     {COMMAND_NO_EMAIL, DISPATCH_FAILED_PRECONDITION, "NO_EMAIL",
      "this account has no address: give one in email, or pass the link on yourself"},
     {COMMAND_MAIL_CODE_INVALID, DISPATCH_PERMISSION_DENIED, "INVITE_INVALID",

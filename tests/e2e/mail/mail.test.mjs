@@ -63,16 +63,18 @@ describe('mail', needsRelay(), () => {
 
   test('a pasted list is shown as it was understood, and each address has its result', async () => {
     await demo.maya.call('CreateUser', { userId: 'uma', displayName: 'Uma Unclaimed', roles: ['member'], email: 'uma@x.test' });
+    await demo.maya.call('CreateUser', { userId: 'leaver', email: 'Leaver@x.test' });
+    await demo.maya.call('SetDisabled', { userId: 'leaver', isDisabled: true });
     await relay.rule({ at: 'RCPT', to: 'gone@', reply: '550 5.1.1 <b>no such user</b>' });
     await fromAccountMenu(page, '#invite-button');
-    await page.fill('#invite-addresses', 'Müller, Søren <sm@x.test>; gone@x.test; Doe, Jane; SM@x.test; maya@x.test; UMA@x.test');
+    await page.fill('#invite-addresses', 'Müller, Søren <sm@x.test>; gone@x.test; Doe, Jane; SM@x.test; maya@x.test; UMA@x.test; Leaver@x.test');
     const send = page.getByRole('button', { name: 'Send 3 invites' });
     await send.waitFor();
-    const leftOut = ['Doe, Jane: no address', 'SM@x.test: listed twice'];
+    const leftOut = ['Doe, Jane: no address', 'Leaver@x.test: account is disabled', 'SM@x.test: listed twice'];
     assert.deepEqual(await rows(), [...leftOut, 'UMA@x.test: ', 'gone@x.test: ', 'maya@x.test: has an account', 'sm@x.test: ']);
     await checkScreen(page, 'invite-list', '#admin-dialog');
     await send.click();
-    await page.getByText('2 sent, 1 failed, 3 left out.').waitFor();
+    await page.getByText('2 sent, 1 failed, 4 left out.').waitFor();
     assert.deepEqual(await rows(), [...leftOut, 'UMA@x.test: sent', 'gone@x.test: failed', 'maya@x.test: has an account', 'sm@x.test: sent']);
     assert.match(await page.textContent('.mailing li'), /<b>no such user<\/b>/);
     assert.match(linkIn(await relay.next('uma@x.test')), /&user=uma$/);
@@ -80,7 +82,7 @@ describe('mail', needsRelay(), () => {
 
     await relay.rule();
     await page.getByRole('button', { name: 'Send 1 invite' }).click();
-    await page.getByText('1 sent, 5 left out.').waitFor();
+    await page.getByText('1 sent, 6 left out.').waitFor();
     assert.deepEqual([relay.to('gone@x.test').length, relay.to('sm@x.test').length], [1, 1]);
   });
 

@@ -233,13 +233,14 @@ describe('accounts and mail', needsRelay(), () => {
     await invite({ userId: 'holder', email: at('holder') });
 
     // These links are all made while the address is free.
-    const [first, second, reset] = [await invite({ email: at('rival') }), await invite({ email: at('rival') }), await invite({ userId: 'holder', email: at('rival') })];
-    await register(first.code, 'rival');
-    assert.deepEqual([await outcomeOf(register(second.code, 'rival2')), await outcomeOf(register(reset.code))], [TAKEN, TAKEN]);
+    const [spare, reset] = [await invite({ email: at('rival') }), await invite({ userId: 'holder', email: at('rival3') })];
+    for (const userId of ['rival', 'rival3']) await call(team.root, 'CreateUser', { userId, email: at(userId) });
+    assert.deepEqual([await outcomeOf(register(spare.code, 'rival2')), await outcomeOf(register(reset.code))], [TAKEN, TAKEN]);
+    await register((await invite({ userId: 'rival' })).code);
     assert.equal(await outcomeOf(invite({ userId: 'rival', email: at('holder') })), TAKEN);
     assert.equal((await call({}, 'Login', { userId: at('rival'), password: PASSWORD })).user.userId, 'rival');
 
     await call(team.root, 'SetDisabled', { userId: 'rival', isDisabled: true });
-    await register(second.code, 'rival2');
+    assert.equal(await outcomeOf(register(spare.code, 'rival2')), INVALID);
   });
 });

@@ -1,4 +1,5 @@
 /* The rules of mail that depend on time, or that a handler checks before apply does. */
+#include "chat/cluster/finalize.h"
 #include "chat/mail/mail.h"
 #include "chat/records/record_queries.h"
 #include "unit/chat/account_fixture.h"
@@ -166,6 +167,41 @@ static void test_only_the_latest_failures_are_kept(void **state)
     fixture_close(&f);
 }
 
+static struct account_change addressed(unsigned code, const char *email, unsigned options)
+{
+    struct account_change change = of_guests(invitation("root", code, 1));
+    change.email = bytes_of_text(email);
+    change.options = options;
+    return change;
+}
+
+static void test_format_12_covers_the_accounts_and_invites_of_earlier_formats(void **state)
+{
+    struct fixture f;
+    struct buf encoded = {0};
+    struct command finalize;
+    open_confirmed(&f);
+    ACCEPT(&f, disabling("ann", true));
+    ACCEPT(&f, addressed(30, "a@b", 0));
+    ACCEPT(&f, addressed(31, "c@d", 0));
+    ACCEPT(&f, addressed(32, "c@d", ACCOUNT_WITH_GUEST | ACCOUNT_WITH_MAIL));
+    NO_EFFECT_OF(&f, command_of(MAIL_SETTLE_INVITE, 32, "", NOW_MS), COMMAND_REFUSED);
+    finalize_encode_command(COMMAND_RESTRICTIONS_FORMAT, &encoded);
+    assert_int_equal(command_decode(buf_bytes(&encoded), &finalize), 0);
+    assert_int_equal(apply(&f, finalize).outcome, COMMAND_OK);
+
+    NO_EFFECT(&f, addressed(33, "A@b", 0), COMMAND_EMAIL_OF_DISABLED_USER);
+    NO_EFFECT(&f, registration(30, "bob", 2), COMMAND_INVITE_INVALID);
+    NO_EFFECT(&f, registration(31, "bob", 2), COMMAND_INVITE_INVALID);
+    ACCEPT(&f, addressed(34, "c@d", ACCOUNT_WITH_MAIL));
+    DO(&f, MAIL_SETTLE_INVITE, 32, "", NOW_MS);
+    assert_false(has_token(&f, 31));
+    assert_true(has_token(&f, 32));
+    assert_true(has_token(&f, 34));
+    buf_finish(&encoded);
+    fixture_close(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -175,6 +211,7 @@ int main(void)
         cmocka_unit_test(test_an_invite_of_format_10_still_ignores_its_address),
         cmocka_unit_test(test_single_sign_on_proves_only_the_address_that_it_brings),
         cmocka_unit_test(test_only_the_latest_failures_are_kept),
+        cmocka_unit_test(test_format_12_covers_the_accounts_and_invites_of_earlier_formats),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* Each row states its policies, and the manual's tables say what the rows say. */
 #include "base/text_file.h"
+#include "chat/accounts/addresses.h"
 #include "chat/records/checker.h"
 #include "chat/records/record_restore.h"
 #include "chat/records/record_types.h"
@@ -56,7 +57,8 @@ static const char *find_fault(const struct record_type *type)
         !mentions(type, MEANS_CHANNEL_ID) && !follows_others) {
         return "gives the checker no way to its channel";
     }
-    return type->on_restore == RESTORE_VOIDS && type->derive != NULL
+    /* A restore also voids the only source of the invite index. */
+    return type->on_restore == RESTORE_VOIDS && type->derive != NULL && type != &invite_index_record
                ? "would come back from a salvage after a restore"
                : NULL;
 }

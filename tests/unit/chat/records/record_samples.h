@@ -12,6 +12,7 @@
 #include "chat/attention/join_change.h"
 #include "chat/attention/upkeep.h"
 #include "chat/channels/claims.h"
+#include "chat/cluster/finalize.h"
 #include "chat/files/file_queries.h"
 #include "chat/groups/group.h"
 #include "chat/guests/guest.h"
@@ -104,7 +105,7 @@ static inline void samples_make_guest(struct chat *chat)
          .payload = {people, sizeof(people)}},
     };
     struct account_change change = {
-        .operation = ACCOUNT_CREATE_USER, .user_id = id, .is_extended = true};
+        .operation = ACCOUNT_CREATE_USER, .user_id = id, .is_extended = true, .email = {"v@b", 3}};
     struct buf entries[RECORD_COUNT(channels) + 2] = {0};
     account_change_append_command(&change, &entries[0]);
     for (size_t i = 0; i < RECORD_COUNT(channels); i++) {
@@ -361,6 +362,21 @@ static inline void samples_use_app(struct chat *chat, int64_t now_ms)
     }
 }
 
+/* A claim link for the account of samples_make_guest(). Format 12 then indexes both. */
+static inline void samples_index_addresses(struct chat *chat, int64_t now_ms)
+{
+    static const uint8_t code[ACCOUNT_HASH_BYTES] = "a claim link";
+    struct buf entry = {0};
+    account_change_append_command(&(struct account_change){.operation = ACCOUNT_CREATE_INVITE,
+                                                           .actor = bytes_of_text("inviter"),
+                                                           .user_id = bytes_of_text("visitor"),
+                                                           .token = {code, sizeof(code)}},
+                                  &entry);
+    samples_take(chat, &entry, now_ms);
+    finalize_encode_command(COMMAND_RESTRICTIONS_FORMAT, &entry);
+    samples_take(chat, &entry, now_ms);
+}
+
 static inline void samples_apply(struct samples *samples, struct store *store,
                                  const char *tests_dir, enum samples_extent extent)
 {
@@ -392,6 +408,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_use_app(samples->chat, samples->now_ms);
     samples_trash_channel(samples->chat, samples->now_ms);
     samples_move_channel(samples->chat, samples->now_ms);
+    samples_index_addresses(samples->chat, samples->now_ms);
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
 }
 

@@ -1,0 +1,208 @@
+/* The restrictions and invites of a mail address. */
+#include "chat/accounts/apply_addresses.h"
+
+#include "chat/accounts/addresses.h"
+#include "chat/accounts/apply_identities.h"
+#include "chat/mail/apply_mail.h"
+
+static bool is_indexed(const struct record_access *records, struct bytes recipient)
+{
+    return recipient.size > 0 && records_has_address_indexes(records);
+}
+
+static void bar(struct record_access *records, struct bytes email)
+{
+    uint8_t hash[ACCOUNT_HASH_BYTES];
+    records_mark_erased(records, address_hash(email, hash));
+}
+
+static bool is_for_known_guest(const struct account_token *invite)
+{
+    return invite->is_guest != 0 && invite->email.size > 0;
+}
+
+/* ---- earlier formats ---- */
+
+static void index_account(struct record_access *records, struct bytes value)
+{
+    struct account account;
+    records_fail(records, RECORD_DECODE(account_record, value, &account));
+    if (records->rc == 0) {
+        records_index_address(records, &account, true);
+    }
+}
+
+/* Writes the key once whether or not it exists, so that a repeat gives the same content hash. */
+static void write_hash_key(struct record_access *records)
+{
+    const struct bytes key = records_get(records, RECORD_KEY(hash_key_record));
+    if (key.size > 0) {
+        records_put(records, RECORD_KEY(hash_key_record), key);
+    } else {
+        (void)records_get_erasure_key(records);
+    }
+}
+
+static void index_token_list(struct record_access *records, struct bytes value)
+{
+    const struct account_owned *items = value.data;
+    for (size_t i = 0; i < value.size / sizeof(*items); i++) {
+        struct account_token invite;
+        if (items[i].kind == ACCOUNT_INVITE && records_get_token(records, items[i].id, &invite)) {
+            records_index_invite(records, &invite, true);
+            if (is_for_known_guest(&invite)) {
+                write_hash_key(records);
+                bar(records, invite.email);
+            }
+        }
+    }
+}
+
+/* Frees what it has read after each record. */
+static int index_each(struct chat *chat, uint64_t now_ms, struct record_key prefix,
+                      void (*each)(struct record_access *records, struct bytes value))
+{
+    struct record_key key = {0};
+    int rc = 0;
+    for (bool is_found = true; is_found && rc == 0;) {
+        struct record_access records = {.chat = chat, .index = apply_index(chat), .now_ms = now_ms};
+        struct bytes value;
+        is_found = records_next(&records, prefix, &key, &value);
+        if (is_found) {
+            each(&records, value);
+        }
+        rc = records_finish(&records);
+    }
+    return rc;
+}
+
+int addresses_build_indexes(struct chat *chat, uint64_t now_ms)
+{
+    const int rc = index_each(chat, now_ms, RECORD_PREFIX(account_record), index_account);
+    return rc != 0 ? rc
+                   : index_each(chat, now_ms, RECORD_PREFIX(token_list_record), index_token_list);
+}
+
+/* ---- invites ---- */
+
+/* Also finds expired ones. A recipient has at most ACCOUNT_INVITES_MAX from each admin, and usually
+ * one in all. */
+static bool next_invite(struct record_access *records, struct bytes recipient,
+                        struct record_key *key, struct account_token *out)
+{
+    uint8_t memory[ACCOUNT_HASH_BYTES];
+    const uint8_t *hash = address_hash(recipient, memory);
+    const struct record_key prefix = RECORD_PREFIX(invite_index_record, hash);
+    while (is_indexed(records, recipient) && records_next(records, prefix, key, NULL)) {
+        if (records_get_token(records, (const uint8_t *)key->data + prefix.size, out)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void end_earlier(struct record_access *records, struct bytes recipient, uint64_t index,
+                        bool only_with_email)
+{
+    struct record_key key = {0};
+    for (struct account_token invite; next_invite(records, recipient, &key, &invite);) {
+        if (invite.created_index < index && (!only_with_email || invite.email.size > 0)) {
+            records_end_tokens(
+                records, invite.owner,
+                (struct records_choice){.kind = ACCOUNT_INVITE, .only = invite.hash.data});
+        }
+    }
+}
+
+void addresses_settle_invite(struct record_access *records, const struct account_token *invite)
+{
+    struct account account = {0};
+    (void)records_get_account(records, invite->user_id, &account);
+    const struct bytes email = invite->email.size > 0 ? invite->email : account.email;
+    if (is_indexed(records, email)) {
+        end_earlier(records, email, invite->created_index, false);
+        /* A link to another address may have gone astray. */
+        end_earlier(records, account.id, invite->created_index, account.email.size == 0);
+        if (is_for_known_guest(invite)) {
+            bar(records, email);
+        }
+    }
+}
+
+void addresses_end_invites(struct record_access *records, const struct account *account)
+{
+    end_earlier(records, account->email, UINT64_MAX, false);
+    end_earlier(records, account->id, UINT64_MAX, account->email.size == 0);
+}
+
+void addresses_release(struct record_access *records, const struct account *account)
+{
+    addresses_end_invites(records, account);
+    if (!is_indexed(records, account->email)) {
+        return;
+    }
+    records_remove_mail_failures(records, account->email);
+    if (address_keys_of_account(account).count > 0) {
+        bar(records, account->email);
+    }
+}
+
+/* ---- restrictions ---- */
+
+static bool find_holder(struct record_access *records, struct bytes email, uint64_t restriction,
+                        struct account *out)
+{
+    uint8_t memory[ACCOUNT_HASH_BYTES];
+    const uint8_t *hash = address_hash(email, memory);
+    const struct record_key prefix = RECORD_PREFIX(restricted_address_record, hash, restriction);
+    struct record_key key = {0};
+    return is_indexed(records, email) && records_next(records, prefix, &key, NULL) &&
+           records_get_account(records,
+                               (struct bytes){key.data + prefix.size, key.size - prefix.size}, out);
+}
+
+bool addresses_has_disabled(struct record_access *records, struct bytes email)
+{
+    struct account account;
+    return find_holder(records, email, ADDRESS_OF_DISABLED, &account);
+}
+
+/* The newest that would create an account, if it is still open. */
+static struct account_token find_open_invite(struct record_access *records, struct bytes email)
+{
+    struct account_token newest = {0};
+    struct record_key key = {0};
+    for (struct account_token invite; next_invite(records, email, &key, &invite);) {
+        if (invite.user_id.size == 0 && invite.created_index > newest.created_index) {
+            newest = invite;
+        }
+    }
+    const bool has_ended = records_is_expired(records, newest.expires_ms) ||
+                           records_is_expired(records, newest.guest_until_ms);
+    return has_ended ? (struct account_token){0} : newest;
+}
+
+struct address_check addresses_check(struct record_access *records, struct bytes email)
+{
+    struct account holder;
+    uint8_t hash[ACCOUNT_HASH_BYTES];
+    if (!is_indexed(records, email)) {
+        return (struct address_check){0};
+    }
+    if (find_holder(records, email, ADDRESS_OF_DISABLED, &holder)) {
+        return (struct address_check){.is_refused = true, .is_guest = account_is_guest(&holder)};
+    }
+    if (find_holder(records, email, ADDRESS_OF_GUEST, &holder)) {
+        return (struct address_check){.is_guest = true, .guest_until_ms = holder.guest_until_ms};
+    }
+    if (records_get(records, account_key_of_email(email)).size > 0) {
+        return (struct address_check){0}; /* a member has it */
+    }
+    const struct account_token invite = find_open_invite(records, email);
+    const bool is_barred =
+        records_has_erased(records, (struct bytes){address_hash(email, hash), sizeof(hash)});
+    return (struct address_check){.is_refused = is_barred && invite.hash.size == 0,
+                                  .is_guest = invite.is_guest != 0,
+                                  .guest_until_ms = invite.guest_until_ms,
+                                  .invite = invite};
+}

@@ -1,0 +1,31 @@
+/* What a mail address says about its person, whichever way they come in. For the files of apply,
+ * with the chat's lock held. Before COMMAND_RESTRICTIONS_FORMAT, nothing is found or changed.
+ *
+ * An address is *barred* when its restriction has to outlast the invite or the account that has it.
+ * Its keyed hash is then stored like that of an erased identity. */
+#ifndef RAFTOGRAM_CHAT_APPLY_ADDRESSES_H
+#define RAFTOGRAM_CHAT_APPLY_ADDRESSES_H
+
+#include "chat/apply_record_access.h"
+
+/* Indexes the accounts and invites of earlier formats. Errors: those of the store. */
+int addresses_build_indexes(struct chat *chat, uint64_t now_ms);
+
+/* What holds for a new account with the address, if no admin has chosen otherwise. */
+struct address_check {
+    bool is_refused;
+    bool is_guest;
+    uint64_t guest_until_ms;
+    struct account_token invite; /* the open one that decides; without a hash: none */
+};
+struct address_check addresses_check(struct record_access *records, struct bytes email);
+bool addresses_has_disabled(struct record_access *records, struct bytes email);
+
+/* An admin's invite has succeeded: ends the earlier ones of its address. */
+void addresses_settle_invite(struct record_access *records, const struct account_token *invite);
+/* Ends the invites of the account's address, which include the admins' links for the account. */
+void addresses_end_invites(struct record_access *records, const struct account *account);
+/* The account loses its address, by a change or an erasure. Removes what else has it. */
+void addresses_release(struct record_access *records, const struct account *account);
+
+#endif

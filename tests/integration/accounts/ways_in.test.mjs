@@ -1,0 +1,275 @@
+// Every way in against every restriction, and what becomes of an address's invites.
+// Long: needs a relay, and hashes some hundred passwords.
+import assert from 'node:assert/strict';
+import { readFileSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import { Team, basic, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { runDaemon, until } from '../lib/cluster.mjs';
+import { ctl } from '../lib/ctl.mjs';
+import { PASSWORD } from '../lib/logins.mjs';
+import { MockProvider, reloadUntil } from '../lib/mock_provider.mjs';
+import { Relay, codeIn, needsRelay } from '../lib/relay.mjs';
+import { Browser, PUBLIC_URL } from '../lib/sign_on.mjs';
+import { filesWith } from '../lib/space.mjs';
+import { enableTotp } from '../lib/totp.mjs';
+import { operatorFlags } from '../mail/mailing.mjs';
+
+const INVALID = 'PERMISSION_DENIED INVITE_INVALID';
+const roles = ['member'];
+let team;
+let node;
+let relay;
+let provider;
+let count = 0;
+
+const admin = (method, request) => team.connect(node, team.operator, method, request);
+const open = (method, request) => team.connect(node, {}, method, request);
+const own = (person, method, request) => team.connect(node, person.session, method, request);
+const invite = async (request) => (await admin('CreateInvite', { roles, ...request })).code;
+const register = async (code, userId) => bearer((await open('Register', { code, userId, password: PASSWORD })).token);
+const logIn = async (userId) => bearer((await open('Login', { userId, password: PASSWORD })).token);
+const disable = ({ userId }) => admin('SetDisabled', { userId, isDisabled: true });
+const erase = (person) => disable(person).then(() => admin('EraseUser', { userId: person.userId }));
+const somebody = () => ({ userId: `p${++count}`, email: `p${count}@example.com` });
+const claimsOf = ({ userId, email }) => ({ sub: `sub-${userId}`, email: email.toUpperCase(), email_verified: true, roles });
+const sessionOf = ({ status, token }) => { assert.ok(status < 500); return token && bearer(token); };
+const signOn = async (person) => sessionOf(await new Browser(node, provider).logIn(claimsOf(person)));
+const unclaimed = ({ userId, email }) => admin('CreateUser', { userId, email, roles });
+const enter = async (person, isMailed = false) => { person.session = await register(await invite({ email: person.email, isMailed }), person.userId); };
+
+/** Resolves to what the attempt's credential gives: "out", "guest" or "member". */
+async function accessOf(attempt) {
+  try {
+    const headers = await attempt;
+    if (!headers) return 'out';
+    await team.connect(node, headers, 'ReadHistory', { channelId: 'a' });
+    return 'member';
+  } catch (error) {
+    if (error.outcome === 'NOT_FOUND CHANNEL_NOT_FOUND') return 'guest';
+    assert.match(error.outcome ?? error.stack, /^(UNAUTHENTICATED|PERMISSION_DENIED|FAILED_PRECONDITION|ALREADY_EXISTS|NOT_FOUND) /);
+    return 'out';
+  }
+}
+
+const RESTRICTIONS = {
+  guest: ({ userId }) => admin('SetGuest', { userId, isGuest: true }),
+  'ended guest': async ({ userId }) => {
+    await until('a date that is still ahead', async () => await outcomeOf(admin('SetGuest', { userId, isGuest: true, untilUnixMs: Date.now() + 300 })) === 'OK');
+    await until('the end', async () => (await admin('GetUsers', { userIds: [userId] })).users[0].isDisabled);
+  },
+  disabled: disable,
+  erased: erase,
+  'second factor': (person) => enableTotp((method, request) => own(person, method, request)),
+};
+
+const spareInvite = (isMailed) => ({
+  uses: 'CREATE_INVITE REGISTER Register',
+  prepare: async (person) => {
+    person.code = await invite({ email: person.email, isMailed });
+    await unclaimed(person);
+  },
+  attempt: ({ code, userId }) => register(code, `${userId}b`),
+  results: 'out out out out -',
+});
+
+const link = (makeAccount, results) => ({
+  uses: 'CREATE_USER',
+  prepare: async (person) => {
+    await makeAccount(person);
+    person.code = await invite({ userId: person.userId });
+  },
+  attempt: ({ code }) => register(code),
+  results,
+});
+
+// `prepare` runs before the restriction, and `attempt` after it. `results` has a word for each restriction; "-": it does
+// not apply. A second factor guards its account, so "member" there is another account, or an admin's explicit step.
+// `uses` names the operations on accounts, the open methods and the routes that the row covers.
+const WAYS = {
+  password: { uses: 'LOGIN Login', prepare: enter, attempt: ({ email }) => logIn(email), results: 'guest out out out out' },
+  'HTTP Basic': { prepare: enter, attempt: ({ userId }) => basic(userId, PASSWORD), results: 'guest out out out out' },
+  'API token': {
+    uses: 'CREATE_TOKEN',
+    prepare: async (person) => { await enter(person); person.token = (await own(person, 'CreateToken')).token; },
+    attempt: ({ token }) => bearer(token),
+    results: 'guest out out out out',
+  },
+  'spare invite': spareInvite(false),
+  'spare mailed invite': spareInvite(true),
+  "new invite, an admin's explicit step after an erasure": {
+    prepare: enter,
+    attempt: async ({ userId, email }) => register(await invite({ email }), `${userId}b`),
+    results: 'out out out member out',
+  },
+  'general invite': { prepare: enter, attempt: async ({ userId }) => register(await invite(), userId), results: 'out out out out out' },
+  'claim link': link(unclaimed, 'guest out out out -'),
+  'reset link': link(enter, 'guest out out out out'),
+  'requested reset': {
+    uses: 'RequestPasswordReset',
+    prepare: async (person) => {
+      await enter(person, true);
+      await relay.next(person.email);
+      await open('RequestPasswordReset', { login: person.email });
+      person.code = codeIn(await relay.next(person.email), 'invite');
+    },
+    attempt: ({ code }) => register(code),
+    results: 'out out out out out', // a new guest loses the invites that they own
+  },
+  'single sign-on with a new identity': { uses: 'ENROL /login/oidc /login/callback', prepare: enter, attempt: signOn, results: 'out out out out member' },
+  'single sign-on that claims': { prepare: unclaimed, attempt: signOn, results: 'guest out out out -' },
+  'single sign-on with a linked identity': {
+    uses: 'LINK',
+    prepare: (person) => unclaimed(person).then(() => admin('LinkIdentity', { userId: person.userId, subject: claimsOf(person).sub })),
+    attempt: (person) => signOn({ ...person, email: `other-${person.email}` }),
+    results: 'guest out out out -',
+  },
+  'connecting single sign-on': {
+    uses: 'CREATE_TICKET CONNECT /login/connect',
+    prepare: async (person) => { await enter(person); person.ticket = (await own(person, 'ConnectIdentity', { password: PASSWORD })).ticket; },
+    attempt: async (person) => {
+      const browser = new Browser(node, provider);
+      const { identity } = await browser.identify(person.ticket, claimsOf(person));
+      return sessionOf(await browser.finish(await browser.confirm(person.ticket, identity), claimsOf(person)));
+    },
+    results: 'guest out out out out',
+  },
+  "the provider's access token": {
+    prepare: unclaimed,
+    attempt: (person) => bearer(team.issuer.token(claimsOf(person).sub, roles, { iss: provider.url, ...claimsOf(person) })),
+    results: 'out out out out -',
+  },
+  import: {
+    uses: 'IMPORT',
+    prepare: enter,
+    attempt: async ({ userId, email }) => {
+      const imported = await admin('ImportUser', { sourceKey: userId, userId: `${userId}b`, email, roles });
+      return register(await invite({ userId: imported.userId }));
+    },
+    results: 'guest out out out member',
+  },
+  'restore, then the password': { prepare: enter, restores: true, attempt: ({ userId }) => logIn(userId), results: 'guest out out out out' },
+  'restore, then single sign-on': { prepare: unclaimed, restores: true, attempt: signOn, results: 'guest out out out -' },
+};
+
+const NO_WAY_IN = `SET_NAME SET_PASSWORD CREATE_BOT SET_ROLES SET_DISABLED REVOKE SET_STATUS SET_AVATAR SET_GUEST END_GUEST MARK_GUEST
+  ConfirmEmail GetLoginOptions GetLogo GetOrganization PostToHook StopMail SuggestUserId`;
+
+test('every operation on accounts, open method and login route has a row, or is no way in', () => {
+  const root = new URL('../../../', import.meta.url);
+  const find = (path, pattern) => [...readFileSync(new URL(path, root), 'utf8').matchAll(pattern)].map(([, name]) => name);
+  const found = [
+    ...find('node/chat/accounts/account.c', /\[ACCOUNT_(\w+)\] =/g),
+    ...find('frontends/http/routes.c', /"(\/login[^"]*)"/g),
+    ...readdirSync(new URL('node/services', root), { recursive: true }).filter((path) => path.endsWith('.c'))
+      .flatMap((path) => find(`node/services/${path}`, /METHOD\(\s*\w+,\s*"(\w+)",[^)]*METHOD_OPEN\b/g)),
+  ];
+  assert.deepEqual(new Set(found), new Set([NO_WAY_IN, ...Object.values(WAYS).map(({ uses }) => uses)].join(' ').match(/\S+/g)));
+});
+
+describe('ways in', needsRelay(), () => {
+  let oidc = 'link_verified_email: true';
+  const run = (args, options) => ctl([...operatorFlags({ cluster: team.cluster, root: team.operator }, node), ...args], options);
+
+  before(async () => {
+    [relay, provider] = await Promise.all([Relay.start(), MockProvider.start()]);
+    const extra = () => `  oidc: {issuer: "${provider.url}", client_id: chat, ${oidc}}\nhttp: {public_url: "${PUBLIC_URL}"}\n${relay.section()}`;
+    team = await Team.create({ size: 1, extra });
+    [node] = (await team.start()).cluster.nodes;
+  });
+  after(() => Promise.all([team?.destroy(), relay?.stop(), provider?.down()]));
+
+  async function restore() {
+    const { cluster } = team;
+    const backup = join(cluster.dir, `backup${count}`);
+    await run(['backup', 'save', backup]);
+    await ctl(['backup', 'verify', backup]);
+    await cluster.stopNode(0);
+    cluster.closeClients();
+    rmSync(node.dataDir, { recursive: true });
+    assert.equal((await runDaemon(['-config', node.configPath, '-restore', backup])).code, 0);
+    cluster.startAll();
+    await cluster.leader();
+    await cluster.ready(node);
+  }
+
+  for (const [name, { prepare, restores, attempt, results }] of Object.entries(WAYS)) {
+    test(`a restriction holds: ${name}`, async () => {
+      const cells = Object.keys(RESTRICTIONS).map((restriction, i) => ({ restriction, expected: results.split(' ')[i], person: somebody() }))
+        .filter(({ expected }) => expected !== '-');
+      for (const { person } of cells) await prepare(person);
+      await Promise.all(cells.map(({ restriction, person }) => RESTRICTIONS[restriction](person)));
+      if (restores) await restore();
+      for (const { restriction, expected, person } of cells) assert.equal(await accessOf(attempt(person)), expected, restriction);
+    });
+  }
+
+  test("single sign-on redeems a guest's invite, and an ended one admits nobody until an admin invites again", async () => {
+    const [guest, late] = [somebody(), somebody()];
+    await admin('CreateChannel', { channelId: 'project' });
+    const code = await invite({ email: guest.email, isGuest: true, channelIds: ['project'] });
+    guest.session = await signOn(guest);
+    assert.equal(await accessOf(guest.session), 'guest');
+    await own(guest, 'ReadHistory', { channelId: 'project' });
+    assert.equal(await outcomeOf(register(code, guest.userId)), INVALID);
+
+    await admin('RevokeToken', { tokenId: (await admin('CreateInvite', { email: late.email, isGuest: true })).tokenId });
+    assert.equal(await accessOf(signOn(late)), 'out');
+    await invite({ email: late.email });
+    assert.equal(await accessOf(signOn(late)), 'member');
+  });
+
+  test('a guest does not free their address by changing it', async () => {
+    const guest = somebody();
+    await enter(guest);
+    await RESTRICTIONS.guest(guest);
+    await own(guest, 'SetEmail', { email: `new-${guest.email}`, password: PASSWORD });
+    await open('ConfirmEmail', { code: codeIn(await relay.next(`new-${guest.email}`), 'confirm') });
+    assert.equal(await accessOf(signOn(guest)), 'out');
+  });
+
+  test('a new invite ends the earlier ones of its address, unless its mail fails', async () => {
+    for (const isMailed of [false, true]) {
+      const { userId, email } = somebody();
+      const first = await admin('CreateInvite', { email, roles });
+      const second = await invite({ email: email.toUpperCase(), isGuest: true, isMailed });
+      await relay.rule({ at: 'RCPT', reply: '550 full', times: 1 });
+      assert.equal(await outcomeOf(invite({ email, isMailed: true })), 'UNAVAILABLE MAIL_FAILED');
+      assert.ok(!JSON.stringify(await admin('ListTokens')).includes(first.tokenId));
+      assert.equal(await outcomeOf(register(first.code, userId)), INVALID);
+      assert.equal(await accessOf(register(second, userId)), 'guest');
+    }
+  });
+
+  test("a leaver's address gets no invite, and after an erasure it is stored nowhere", async () => {
+    const leaver = somebody();
+    const { userId, email } = leaver;
+    const isShown = async () => JSON.stringify([await admin('GetMailStatus'), await admin('ListTokens')]).includes(email);
+    await relay.rule({ at: 'RCPT', reply: `550 <${email}> is full`, times: 1 });
+    await outcomeOf(invite({ email, isMailed: true }));
+    await until('the failure', isShown);
+    await invite({ email });
+    await unclaimed(leaver);
+    await disable(leaver);
+    for (const request of [{ email }, { userId, isMailed: true }]) {
+      assert.equal(await outcomeOf(invite(request)), 'FAILED_PRECONDITION EMAIL_OF_DISABLED_USER');
+    }
+    assert.match((await run(['invite', '-roles', 'member', '-email', email], { code: 1 })).stderr, new RegExp(`EMAIL_OF_DISABLED_USER[^]*${email}`));
+    assert.notDeepEqual(filesWith(node.dataDir, email), []);
+    await erase(leaver);
+    await run(['compact']);
+    assert.equal(await isShown(), false);
+    assert.deepEqual(filesWith(node.dataDir, email), []);
+  });
+
+  test("without link_verified_email, a guest's address is refused, also if only userinfo has it", async () => {
+    oidc = 'scopes: [openid, profile, email]';
+    team.cluster.writeConfigs();
+    await reloadUntil(node, 'provider_keys_fetched');
+    const { userId, email } = somebody();
+    const code = await invite({ email, isGuest: true });
+    const claims = { sub: `sub-${userId}`, name: 'Guest', preferred_username: 'guest', roles };
+    assert.equal(sessionOf(await new Browser(node, provider).logIn(claims, { email, email_verified: true })), undefined);
+    assert.equal(await accessOf(register(code, userId)), 'guest');
+  });
+});
