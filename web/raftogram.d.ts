@@ -440,11 +440,14 @@ export interface Events {
    * Who the node says that this client is. It comes before waiting calls are sent, so a handler can abort those of
    * another user, and again when the roles of the account change.
    */
-  identity: { subject: string; roles: string[]; expiresUnixMs: string; grants: object[]; allRoles?: string[]; roleGrants?: Record<string, object> };
+  identity: { subject: string; roles: string[]; expiresUnixMs: string; grants: object[]; allRoles?: string[]; roleGrants?: Record<string, object>;
+    isGuest?: boolean };
   /** Saved sequences are no longer valid. */
   clusterChanged: { previous: string; current: string };
   /** A subscription is refused, and will be tried again: the account must set up a second factor first. */
   secondFactorRequired: RaftogramError;
+  /** Each result of a call, and each page of a subscription, with the channel that its request names. */
+  received: { channelId?: string; result: unknown };
   /** One that this client does not know. */
   notification: { method: string; params: Record<string, unknown> };
 }

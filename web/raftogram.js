@@ -1380,6 +1380,7 @@ export class Client {
     const call = this.#take(id);
     if (!call) return;
     if (!error) {
+      this.#emit('received', { channelId: call.params?.channelId, result });
       call.resolve(result);
       return;
     }
@@ -1524,6 +1525,7 @@ export class Client {
     const last = messages.at(-1);
     const hasGap = last !== undefined && BigInt(last.sequence) > cursor;
     subscription.cursor = cursor;
+    this.#emit('received', { channelId: subscription.channelId, result: { messages: fresh } });
     if (fresh.length > 0) guarded(subscription.handlers.onMessages, fresh, subscription);
     if (hasGap && subscription.id === id) {
       this.#sendUnsubscribe(id);

@@ -41,12 +41,18 @@ static void on_users(struct mcp_call *call)
 void mcp_end_with_people(struct mcp_call *call)
 {
     char *ids[USERS_MAX];
+    uint64_t sequences[USERS_MAX]; /* a guest knows those who have left only as authors */
     size_t count = 0;
     CHECK(json_array_size(call->items) + json_object_size(call->user_ids) <= USERS_MAX);
     for (size_t i = 0; i < json_array_size(call->items); i++) {
         ids[count] = unconst(author_of(json_array_get(call->items, i)));
+        sequences[count] = mcp_number(json_array_get(call->items, i), "sequence", 0);
         count += ids[count][0] != '\0';
     }
+    Raftogram__V1__GetUsersRequest get = RAFTOGRAM__V1__GET_USERS_REQUEST__INIT;
+    get.channel_id = unconst(jsonrpc_text(call->arguments, "channelId"));
+    get.sequences = sequences;
+    get.n_sequences = count;
     for (void *at = json_object_iter(call->user_ids); at != NULL;
          at = json_object_iter_next(call->user_ids, at)) {
         ids[count++] = unconst(json_object_iter_key(at));
@@ -57,7 +63,9 @@ void mcp_end_with_people(struct mcp_call *call)
     }
     call->next = on_users;
     call->may_fail = true; /* the details may have used up the caller's rate limit */
-    lookup_users(&call->exchange, ids, count);
+    get.user_ids = ids;
+    get.n_user_ids = count;
+    exchange_call(&call->exchange, DISPATCH_GET_USERS, &get.base, NULL);
 }
 
 /* A channel that is no longer listed may have been private. */

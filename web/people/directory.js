@@ -13,6 +13,7 @@ import { isMisleading, skeletons } from '../lib/lookalike.js';
  * @property {boolean} isDeceptive the name could be taken for something that is no name
  * @property {boolean} isShown false for an account that only a search has returned
  * @property {number} askedAtMs
+ * @property {{channelId: string, sequence: string}} [wrote] for a guest, who knows a former member only as an author
  */
 /** @typedef {{name: string, showsId: boolean, isBot: boolean, isGuest: boolean, state: '' | 'Disabled' | 'Erased', lacksAccount: boolean}} Appearance */
 
@@ -50,6 +51,7 @@ class Directory {
   #listeners = new Set();
   /** @type {Set<string>} for a guest, whom GetUsers does not tell who is a bot */
   #appIds = new Set();
+  #isGuest = false;
   ownUserId = '';
 
   get client() { return this.#client; }
@@ -59,7 +61,9 @@ class Directory {
     this.#client = client;
     const poll = () => { if (!document.hidden) this.#pollRecent(); };
     client.on('hello', () => this.#pollRecent());
-    client.on('identity', ({ subject }) => {
+    client.on('received', ({ channelId, result }) => { if (this.#isGuest) this.#noteAuthors(result, channelId); });
+    client.on('identity', ({ subject, isGuest = false }) => {
+      this.#isGuest = isGuest;
       if (subject === this.ownUserId) this.refresh(subject, 0); // the user may have become a guest, or a member
       this.ownUserId = subject;
     });
@@ -186,6 +190,25 @@ class Directory {
     if (isChanged) this.#notify();
   }
 
+  /**
+   * Remembers a message of each author, whatever kind of list has brought it.
+   * @param {any} value a part of a response
+   * @param {string} [channelId] of the part around it
+   */
+  #noteAuthors(value, channelId) {
+    if (value === null || typeof value !== 'object') return;
+    const { authorId, senderId, sequence, isFromHook } = value;
+    if (!authorId || !sequence || !channelId) {
+      for (const part of Object.values(value)) this.#noteAuthors(part, value.channelId || channelId);
+      return;
+    }
+    for (const userId of isFromHook ? [] : [authorId, senderId].filter(Boolean)) {
+      const entry = this.#entries.get(userId) ?? this.#add(userId);
+      if (entry.isShown && !entry.user && entry.wrote?.channelId !== channelId) this.#request(userId);
+      entry.wrote = { channelId, sequence };
+    }
+  }
+
   #notify() { for (const listener of this.#listeners) listener(); }
 
   /** @param {string} userId */
@@ -249,7 +272,9 @@ class Directory {
       for (const userId of userIds) this.#due.delete(userId);
       const hasNew = userIds.some((userId) => !this.account(userId));
       try {
-        this.learn((await client.call('GetUsers', { userIds }, { timeoutMs: LOAD_MS })).users);
+        const { users } = await client.call('GetUsers', { userIds }, { timeoutMs: LOAD_MS });
+        this.learn(users);
+        if (this.#isGuest) await this.#loadAuthors(client, userIds.filter((id) => !users.some(({ userId }) => userId === id)));
         if (hasNew && this.account(this.ownUserId)?.isGuest) this.#loadApps(client);
       } catch {
         break; // the next poll or connection asks again
@@ -258,6 +283,25 @@ class Directory {
       if (this.#due.size > 0) await new Promise((done) => { setTimeout(done, BATCH_PAUSE_MS); });
     }
     this.#loading = null;
+  }
+
+  /**
+   * One call for each channel in which these people have written.
+   * @param {Client} client
+   * @param {string[]} userIds
+   */
+  async #loadAuthors(client, userIds) {
+    /** @type {Map<string, {userIds: string[], sequences: string[]}>} */
+    const requests = new Map();
+    for (const userId of userIds) {
+      const wrote = this.#entries.get(userId)?.wrote;
+      if (!wrote) continue;
+      const request = requests.get(wrote.channelId) ?? { userIds: [], sequences: [] };
+      request.userIds.push(userId);
+      request.sequences.push(wrote.sequence);
+      requests.set(wrote.channelId, request);
+    }
+    for (const [channelId, request] of requests) this.learn((await client.call('GetUsers', { channelId, ...request }, { timeoutMs: LOAD_MS })).users);
   }
 
   /** @param {Client} client */
@@ -277,6 +321,7 @@ class Directory {
       if (!entry) continue;
       entry.askedAtMs = performance.now();
       if (entry.user || !entry.isShown || entry.skeletons.length > 0) continue;
+      if (this.#isGuest && (!entry.wrote || this.#due.has(userId))) continue; // the account may only be hidden
       this.#index(userId, entry, skeletons(userId));
       isChanged = true;
     }

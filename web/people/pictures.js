@@ -38,11 +38,11 @@ function currentEntry(userId) {
 export const pictureOf = (userId) => currentEntry(userId)?.url ?? '';
 
 /**
- * @param {string} userId
+ * @param {string} avatarUrl for a guest, its user id may come with a message of that person
  * @returns {Promise<Blob | null>} null if it cannot be shown
  */
-async function download(userId) {
-  const response = await directory.client?.call('GetAvatar', { userId });
+async function download(avatarUrl) {
+  const response = await directory.client?.call('GetAvatar', { userId: avatarUrl.split('/').at(-2) });
   const image = response && await loadImage(`data:${response.contentType};base64,${response.image}`);
   if (!image) return null;
   return new Promise((done) => { drawSquare(image, MIDDLE).toBlob(done, 'image/jpeg', 0.92); });
@@ -62,7 +62,7 @@ export function loadPictures(userIds, onLoaded) {
     const entry = { avatarUrl, url: '', retryAtMs: Infinity };
     entries.set(userId, entry);
     loadCount += 1;
-    download(userId).then(
+    download(avatarUrl).then(
       (blob) => { if (blob && entries.get(userId) === entry) entry.url = URL.createObjectURL(blob); },
       () => { entry.retryAtMs = performance.now() + RETRY_MS; },
     ).finally(() => {

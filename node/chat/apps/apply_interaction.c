@@ -10,6 +10,7 @@
 #include "chat/attention/mention_list.h"
 #include "chat/channels/apply_channels.h"
 #include "chat/channels/apply_members.h"
+#include "chat/guests/apply_contacts.h"
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_message.h"
 #include "chat/messages/apply_send.h"
@@ -129,21 +130,6 @@ static enum command_outcome find_button(struct step *step)
     return COMMAND_BUTTON_NOT_FOUND;
 }
 
-/* A guest finds only those who share a channel with them. */
-static bool is_bot_out_of_reach(struct step *step)
-{
-    const struct bytes user_id = step->interaction.user_id;
-    struct account account;
-    if (!account_is_id(user_id) || !records_get_account(&step->records, user_id, &account) ||
-        !account_is_guest(&account)) {
-        return false;
-    }
-    const struct reader_key bot = reader_key_of(step->bot_id);
-    return conversation_is_marked(step->origin.stored_id)
-               ? !items_may_read(&step->origin, step->bot_id)
-               : joins_get(&step->origin, &bot, false).state != JOIN_CURRENT;
-}
-
 static enum command_outcome check(struct step *step)
 {
     enum command_outcome outcome = COMMAND_OK;
@@ -151,7 +137,8 @@ static enum command_outcome check(struct step *step)
                  apply_refuse_archived(step->records.chat, step->origin.channel, &outcome));
     if (outcome == COMMAND_OK && step->original != NULL) {
         outcome = find_button(step);
-    } else if (outcome == COMMAND_OK && is_bot_out_of_reach(step)) {
+    } else if (outcome == COMMAND_OK &&
+               !guests_may_command(&step->origin, step->interaction.user_id, step->bot_id)) {
         outcome = COMMAND_BOT_NOT_IN_CHANNEL;
     }
     struct account bot;

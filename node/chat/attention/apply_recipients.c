@@ -3,6 +3,7 @@
 #include "chat/attention/apply_shared.h"
 #include "chat/attention/mention_list.h"
 #include "chat/groups/apply_groups.h"
+#include "chat/guests/apply_contacts.h"
 #include "chat/messages/apply_message.h"
 #include "chat/messages/records.h"
 #include "chat/records/record_types.h"
@@ -85,7 +86,9 @@ static void resolve_mentions(const struct attended *at, struct command *message,
     }
     struct buf ids = {0};
     struct buf others = {0};
+    struct buf allowed = {0};
     struct account account;
+    entry.ids = guests_limit_mentions(at, message, entry.ids, &allowed);
     entry.count = 0;
     for (struct bytes id; account_list_next(&entry.ids, &id);) {
         if (account_list_has(buf_bytes(&ids), id)) {
@@ -104,6 +107,7 @@ static void resolve_mentions(const struct attended *at, struct command *message,
     records_fail(records,
                  buf_failed(&ids) || buf_failed(&others) || buf_failed(memory) ? ERR_NOMEM : 0);
     message->mentions = buf_bytes(memory);
+    buf_finish(&allowed);
     buf_finish(&others);
     buf_finish(&ids);
 }

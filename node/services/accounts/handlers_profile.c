@@ -4,7 +4,9 @@
 #include "base/unconst.h"
 #include "dispatch/handler.h"
 #include "services/accounts/account_calls.h"
+#include "services/accounts/avatar_name.h"
 #include "services/accounts/image.h"
+#include "services/guests/guests.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -99,11 +101,15 @@ static bool get_avatar_prepare(struct work *work)
 }
 
 /* The version is computed again, because the account's record may be of another moment. */
-static void get_avatar_read(struct work *work)
+static void respond_avatar(struct work *work)
 {
     const Raftogram__V1__GetAvatarRequest *request = (const void *)work->call->request;
-    const struct bytes id = bytes_of_text(request->user_id);
-    int rc = chat_find_avatar(work->dispatch->chat, id, &work->command);
+    struct avatar_name name;
+    uint64_t sequence = 0;
+    const bool is_known = avatar_name_parse(request->user_id, &name) &&
+                          known_people_has(work, name.user_id, &sequence);
+    const struct bytes id = bytes_of_text(name.user_id);
+    int rc = is_known ? chat_find_avatar(work->dispatch->chat, id, &work->command) : ERR_NOT_FOUND;
     if (rc == ERR_NOT_FOUND) {
         dispatch_status_set(&work->call->status, DISPATCH_NOT_FOUND, "AVATAR_NOT_FOUND",
                             "this user has no picture");
@@ -124,6 +130,16 @@ static void get_avatar_read(struct work *work)
     response.content_type = unconst(type);
     response.avatar_url = url;
     dispatch_finish_work(work, &response.base);
+}
+
+static void get_avatar_read(struct work *work)
+{
+    const Raftogram__V1__GetAvatarRequest *request = (const void *)work->call->request;
+    struct avatar_name name;
+    const bool is_valid = avatar_name_parse(request->user_id, &name);
+    const struct known_query query = {(char *[]){name.user_id}, is_valid, name.channel_id,
+                                      &name.sequence, 1};
+    known_people_find(work, &query, respond_avatar);
 }
 
 const struct method_row profile_methods[] = {

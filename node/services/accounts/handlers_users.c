@@ -6,6 +6,7 @@
 #include "dispatch/login/readable_id.h"
 #include "services/accounts/account_calls.h"
 #include "services/accounts/accounts.h"
+#include "services/accounts/avatar_name.h"
 #include "services/guests/guests.h"
 #include "services/hooks/hooks.h"
 
@@ -79,11 +80,13 @@ struct user_rows {
     char sifted_to[ACCOUNT_ID_BYTES_MAX + 1]; /* in the other turn, the last id of the index */
     struct buf account;
     struct buf folded;
+    struct buf urls; /* a list, for name_messages() */
     size_t count;
     Raftogram__V1__User *list[PAGE_LIMIT_MAX + 1];
 };
 
 static_assert(ACCOUNTS_IDS_MAX <= PAGE_LIMIT_MAX, "user_rows has room for GetUsers");
+static_assert(ACCOUNTS_IDS_MAX <= KNOWN_PEOPLE_MAX, "a guest may ask for as many");
 
 static struct user_rows *create_rows(struct work *work)
 {
@@ -111,6 +114,7 @@ static void finish_rows(struct user_rows *rows, int rc, const ProtobufCMessage *
     }
     buf_finish(&rows->account);
     buf_finish(&rows->folded);
+    buf_finish(&rows->urls);
     free(rows->contacts);
     free(rows);
 }
@@ -165,7 +169,9 @@ static bool get_users_prepare(struct work *work)
     work->request.kind = NODE_REQUEST_READ;
     return accounts_check_enabled(work) &&
            ((request->n_user_ids > 0 && request->n_user_ids <= ACCOUNTS_IDS_MAX) ||
-            work_refuse_field(work, "INVALID_FIELD", "user_ids must have 1 to 1000 ids"));
+            work_refuse_field(work, "INVALID_FIELD", "user_ids must have 1 to 1000 ids")) &&
+           (request->n_sequences <= KNOWN_SEQUENCES_MAX ||
+            work_refuse_field(work, "INVALID_FIELD", "sequences must have at most 1000 entries"));
 }
 
 static bool has_row(const struct user_rows *rows, struct bytes id)
@@ -197,7 +203,32 @@ static int add_named_row(struct user_rows *rows, const char *name)
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
-static void get_users_read(struct work *work)
+/* The request for the picture of somebody who is known only by a message must name that too. */
+static int name_messages(struct user_rows *rows, const char *channel_id)
+{
+    for (size_t i = 0; i < rows->count; i++) {
+        const Raftogram__V1__User *user = rows->list[i];
+        uint64_t sequence;
+        if (user->avatar_url[0] != '\0' && known_people_has(rows->work, user->user_id, &sequence) &&
+            sequence != 0) {
+            avatar_name_extend_url(user->avatar_url, channel_id, sequence, &rows->urls);
+        } else {
+            buf_append_text(&rows->urls, user->avatar_url);
+        }
+        buf_append_byte(&rows->urls, 0);
+    }
+    if (buf_failed(&rows->urls)) {
+        return ERR_NOMEM;
+    }
+    char *url = (char *)rows->urls.data;
+    for (size_t i = 0; i < rows->count; i++) {
+        rows->list[i]->avatar_url = url;
+        url += strlen(url) + 1;
+    }
+    return 0;
+}
+
+static void respond_users(struct work *work)
 {
     const Raftogram__V1__GetUsersRequest *request = (const void *)work->call->request;
     struct user_rows *rows = create_rows(work);
@@ -206,12 +237,26 @@ static void get_users_read(struct work *work)
     }
     int rc = 0;
     for (size_t i = 0; i < request->n_user_ids && rc == 0; i++) {
-        rc = add_named_row(rows, request->user_ids[i]);
+        uint64_t sequence;
+        if (known_people_has(work, request->user_ids[i], &sequence)) {
+            rc = add_named_row(rows, request->user_ids[i]);
+        }
+    }
+    if (rc == 0 && request->n_sequences > 0) {
+        rc = name_messages(rows, request->channel_id);
     }
     Raftogram__V1__GetUsersResponse response = RAFTOGRAM__V1__GET_USERS_RESPONSE__INIT;
     response.n_users = rows->count;
     response.users = rows->list;
     finish_rows(rows, rc, &response.base);
+}
+
+static void get_users_read(struct work *work)
+{
+    const Raftogram__V1__GetUsersRequest *request = (const void *)work->call->request;
+    const struct known_query query = {request->user_ids, request->n_user_ids, request->channel_id,
+                                      request->sequences, request->n_sequences};
+    known_people_find(work, &query, respond_users);
 }
 
 static const uint64_t filter_flags[] = {

@@ -178,6 +178,7 @@ struct listing {
     size_t count;
     struct listed_app apps[APPS_MAX];
     char *ids[APPS_MAX];  /* those of `apps`, with the ones that the caller may see in front */
+    size_t usable_count;  /* the first of the visible ones, whose commands are listed */
     size_t visible_count; /* of `ids` */
     struct contact_cursor cursor;
 };
@@ -223,7 +224,7 @@ static void respond_list(struct work *work, const struct listing *listing)
     Raftogram__V1__AppList apps = RAFTOGRAM__V1__APP_LIST__INIT;
     apps.n_bot_ids = listing->visible_count;
     apps.bot_ids = (char **)unconst((const void *)listing->ids);
-    const size_t capacity = listing->visible_count * APP_COMMANDS_MAX + 1;
+    const size_t capacity = listing->usable_count * APP_COMMANDS_MAX + 1;
     Raftogram__V1__ListCommandsResponse response = RAFTOGRAM__V1__LIST_COMMANDS_RESPONSE__INIT;
     if (request->with_apps) {
         response.listing_case = RAFTOGRAM__V1__LIST_COMMANDS_RESPONSE__LISTING_APPS;
@@ -232,7 +233,7 @@ static void respond_list(struct work *work, const struct listing *listing)
     Raftogram__V1__Command *rows = calloc(capacity, sizeof(*rows));
     response.commands = (Raftogram__V1__Command **)calloc(capacity, sizeof(void *));
     const bool has_memory = rows != NULL && response.commands != NULL;
-    for (size_t i = 0; has_memory && i < listing->visible_count; i++) {
+    for (size_t i = 0; has_memory && i < listing->usable_count; i++) {
         struct bytes list = CONTAINER_OF(listing->ids[i], struct listed_app, id)->app.commands;
         for (struct app_command command; app_command_next(&list, &command);) {
             Raftogram__V1__Command *row = &rows[response.n_commands];
@@ -254,7 +255,8 @@ static void respond_list(struct work *work, const struct listing *listing)
     free(rows);
 }
 
-/* A guest sees the bots that they can find: those in their own channels. */
+/* A guest sees the bots that they can find: those in their own channels. A direct channel gives no
+ * commands (guests_may_command()), so the first pass skips those. */
 static void choose_visible(struct reader_job *job, struct reader *reader)
 {
     struct work *work = CONTAINER_OF(job, struct work, job);
@@ -265,6 +267,11 @@ static void choose_visible(struct reader_job *job, struct reader *reader)
                            &listing->visible_count);
     } else {
         listing->visible_count = listing->count;
+    }
+    if (rc == 0 && listing->cursor.skips_direct) {
+        listing->usable_count = listing->visible_count;
+        listing->cursor = (struct contact_cursor){0};
+        rc = listing->visible_count < listing->count ? ERR_BUSY : 0;
     }
     if (rc == ERR_BUSY) {
         work_post(work, choose_visible);
@@ -288,6 +295,7 @@ static void list_read(struct work *work)
         work_finish_with_error(work, ERR_NOMEM);
         return;
     }
+    listing->cursor.skips_direct = true;
     work_keep(work, listing, destroy_listing);
     const int rc = load_apps(work->dispatch->chat, listing);
     if (rc != 0) {

@@ -12,7 +12,7 @@
 #define SLICE_RECORDS 4096 /* a slice ends with the channel that takes it past so many */
 #define CHANNEL_RECORDS 8  /* what finding a channel counts for */
 
-/* Moves to the next channel, and sets `*is_live` unless it is gone or in the trash.
+/* Moves to the next channel, and sets `*is_live` unless it is gone, in the trash or skipped.
  * Errors: ERR_NOT_FOUND after the last one, those of the store. */
 static int next_channel(const struct work *work, struct contact_cursor *cursor,
                         struct channel_info *out, bool *is_live)
@@ -38,7 +38,7 @@ static int next_channel(const struct work *work, struct contact_cursor *cursor,
         rc = channel_access_find_own(chat, bytes_of_text(cursor->private_id), caller->standing.key,
                                      out);
     }
-    *is_live = rc == 0;
+    *is_live = rc == 0 && !(cursor->skips_direct && out->is_direct);
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 

@@ -13,6 +13,7 @@
 
 /* A position among the caller's channels. Zeroed: before the first. */
 struct contact_cursor {
+    bool skips_direct;
     size_t public_count; /* that are done */
     char private_id[PRIVATE_ID_BYTES + 1];
 };
@@ -44,5 +45,28 @@ int contacts_find(const struct work *work, struct contact_cursor *cursor, char *
 /* For work->start of a guest's command: submits it if all of `ids` are contacts. They are at most
  * CONVERSATION_DIRECT_MAX, and last as long as the call. */
 void contacts_submit_for(struct work *work, char *const *ids, size_t count);
+
+/* ---- known_people.c, for a read(): a guest may see the names and pictures of their contacts, and
+ * of the authors of readable messages that the request names ---- */
+
+#define KNOWN_PEOPLE_MAX 1000
+#define KNOWN_SEQUENCES_MAX 1000
+
+struct known_query {
+    char *const *ids;
+    size_t count;
+    const char *channel_id; /* one that the guest cannot read has no messages */
+    const uint64_t *sequences;
+    size_t sequence_count;
+};
+
+/* Searches in slices, and then runs `then`, or ends the call with an error. For a caller who is no
+ * guest, `then` runs at once. Copies the query, and replaces work->kept. */
+void known_people_find(struct work *work, const struct known_query *query,
+                       void (*then)(struct work *work));
+
+/* For `then`. `*sequence` is that of the message by which the person is known, or 0 if none is
+ * needed. */
+bool known_people_has(const struct work *work, const char *id, uint64_t *sequence);
 
 #endif

@@ -169,13 +169,16 @@ void notice_append_authors(struct dispatch *dispatch, const struct content *cont
     }
 }
 
-void notice_append_text(struct dispatch *dispatch, const struct content *content, size_t size_max,
-                        struct buf *out)
+void notice_append_text(struct dispatch *dispatch, const struct content *content, bool is_for_guest,
+                        size_t size_max, struct buf *out)
 {
     const struct message *message = content->original;
     struct mentions mentions = {
         dispatch, message_mentions(content->edit != NULL ? content->edit : message).user_ids,
         size_max};
+    if (is_for_guest) {
+        mentions.ids = (struct bytes){0};
+    }
     const struct plain_options options = {size_max, append_mention, &mentions, NULL};
     struct buf plain = {0};
     plain_append(content_text(content), &options, &plain);

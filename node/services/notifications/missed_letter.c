@@ -22,6 +22,7 @@ struct letter {
     struct buf url;
     struct buf text;
     size_t quoted_bytes;
+    bool is_for_guest;
     bool has_failed;
 };
 
@@ -88,7 +89,8 @@ static bool add_message(struct letter *letter, const struct missed_message *mess
     buf_append_text(&letter->url, letter->dispatch->options.public_url);
     notice_append_fragment(&digest->channels[message->channel].info, message->content.original,
                            &letter->url);
-    notice_append_text(letter->dispatch, &message->content, size_max, &letter->text);
+    notice_append_text(letter->dispatch, &message->content, letter->is_for_guest, size_max,
+                       &letter->text);
     notice_cut(&letter->text, size_max);
     letter->quoted_bytes += letter->title.size + letter->url.size + letter->text.size;
     const bool fits = letter->quoted_bytes <= QUOTED_BYTES_MAX;
@@ -147,7 +149,8 @@ static void set_id(struct mail *mail, struct bytes key, struct bytes user_id, ui
 int missed_letter_write(struct dispatch *dispatch, const struct account *account,
                         const struct missed_digest *digest, bool includes_text, struct mail **out)
 {
-    struct letter letter = {.dispatch = dispatch, .digest = digest};
+    struct letter letter = {
+        .dispatch = dispatch, .digest = digest, .is_for_guest = account_is_guest(account)};
     struct buf key = {0};
     int rc = chat_get_record(dispatch->chat, RECORD_KEY(missed_key_record), &key);
     rc = rc == ERR_NOT_FOUND || (rc == 0 && key.size != NOTIFICATIONS_KEY_BYTES) ? ERR_CORRUPT : rc;

@@ -24,6 +24,7 @@ struct push_choice {
     struct content content; /* without an original: a test */
     enum inbox_reason reason;
     size_t inbox_unread;
+    bool is_for_guest;
 };
 
 /* The caller finishes `content`. Errors: ERR_NOT_FOUND (there is nothing to send), ERR_TIMEOUT (it

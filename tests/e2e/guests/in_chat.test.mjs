@@ -63,3 +63,17 @@ test('a guest who is removed loses the message box, and one whose time has ended
   for (const name of [/^Gia/, /hand over/i, 'Enable account']) await admin.locator('dialog[open]').getByRole('button', { name }).click();
   await see(admin, '#access-form .form-error', 'last day as a guest has passed');
 });
+
+test('a guest sees the name and picture of an author who has left', async () => {
+  const channelId = 'alumni';
+  const image = 'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==';
+  await scene.root.call('CreateChannel', { channelId }, RETRY);
+  await scene.bob.call('SetProfile', { displayName: 'Robert Gone' }, RETRY);
+  await scene.bob.call('SetAvatar', { image }, RETRY);
+  await scene.bob.send({ channelId, text: 'farewell' });
+  await scene.bob.call('LeaveChannel', { channelId }, RETRY);
+  const { code } = await scene.root.call('CreateInvite', { isGuest: true, channelIds: [channelId] }, RETRY);
+  const guest = await scene.open(await scene.team.register(code, 'gwen', 'Gwen'), `#${channelId}`);
+  await see(guest, '#messages .author', 'Robert Gone');
+  await guest.locator('#messages .avatar[data-picture]').waitFor();
+});

@@ -139,6 +139,12 @@ test('a guest may run a command only where its bot is', async () => {
   const code = await team.invite({ isGuest: true, channelIds: [channelId] });
   users.gia = bearer((await team.call({}, 'Register', { code, userId: 'gia', password: PASSWORD })).token);
   assert.equal(await outcomeOf(run('gia', channelId)), FORBIDDEN);
+  const { sequence } = await say('bot', channelId, 'choose', { buttons: [GO] });
+  const pressed = await press('gia', channelId, sequence, 'go');
+  const group = (await call('mod', 'OpenDirect', { userIds: ['gia', 'bot'] })).channel;
+  for (const place of [pressed, group]) assert.equal(await outcomeOf(run('gia', place.channelId)), FORBIDDEN);
+  const listed = await call('gia', 'ListCommands', { withApps: true });
+  assert.deepEqual([listed.commands, listed.apps.botIds], [[], ['bot']]);
   await call('bot', 'JoinChannel', { channelId });
   const direct = await run('gia', channelId);
   assert.equal(await outcomeOf(run('gia', direct.channelId)), 'OK');

@@ -105,6 +105,7 @@ const ON_CHANNEL = {
   MakeChannelPrivate: [[on(), FORBIDDEN, FORBIDDEN, FORBIDDEN]],
   TrashChannel: [[on(), FORBIDDEN, OK, OK]],
   RestoreChannel: [[on(), FORBIDDEN, OK, OK]],
+  GetUsers: [[on({ userIds: ['ann'], sequences: [1] }), NO_ACCOUNTS, NO_ACCOUNTS, NO_ACCOUNTS]],
   CreateInvite: [[(channelId) => ({ isGuest: true, channelIds: [channelId] }), NO_ACCOUNTS, NO_ACCOUNTS, NO_ACCOUNTS]],
 };
 
@@ -213,7 +214,7 @@ const ON_PART = {
 };
 
 // The table's callers get no further than to a permission of the cluster, so the audit log names no channel.
-const REFUSED_AT_ONCE = ['MakeChannelPrivate', 'CreateInvite'];
+const REFUSED_AT_ONCE = ['MakeChannelPrivate', 'CreateInvite', 'GetUsers'];
 
 // After one of these, the channel is of no use for another call.
 const FINAL = ['DeleteChannel', 'RemoveChannelMember', 'TrashChannel', 'conversations.leave', 'conversations.archive'];
@@ -238,7 +239,7 @@ const ELSEWHERE = ['CreateChannel', 'PostToHook', 'ListAdminEvents', 'ListHandov
 // guest may call is in accounts/access.test.mjs.
 const UNRELATED = `Status TransferLeadership Compact ListKeys Backup Verify AddMember RemoveMember ReplaceMember UpdateMember
   AddReplica PromoteMember DemoteMember FinalizeUpgrade TakeBackup
-  Register Login RenewSession Logout WhoAmI SetProfile ChangePassword GetUsers ListUsers CreateBot SetRoles
+  Register Login RenewSession Logout WhoAmI SetProfile ChangePassword ListUsers CreateBot SetRoles
   SuggestUserId GetLoginOptions CreateUser LinkIdentity ConnectIdentity SetStatus SetAvatar GetAvatar GetOnline EraseUser
   CreateToken ListTokens RevokeToken Propose Read Discover ListFileUsage DeleteUserFiles MoveFiles OwnFiles VerifyFiles
   SetPreference ListPreferences GetPushKey RegisterPush UnregisterPush TestPush ImportUser SetNotifications GetNotifications StopMail
@@ -361,7 +362,8 @@ async function differences(node, headers, table, real, never) {
     const [request] = [row].flat();
     const seen = [];
     for (const ids of [real, never]) seen.push(blank(JSON.stringify(await observe(protocol, node, headers, method, request(ids))), ids));
-    const isSame = seen[0] === seen[1] && JSON.parse(seen[1]).outcome !== OK;
+    // GetUsers ignores messages that cannot be read.
+    const isSame = seen[0] === seen[1] && (method === 'GetUsers' || JSON.parse(seen[1]).outcome !== OK);
     return isSame ? [] : [`${method} ${JSON.stringify(request(never))} over ${protocol}: ${seen.join(', not ')}`];
   }))).flat();
 }

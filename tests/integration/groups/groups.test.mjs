@@ -99,7 +99,7 @@ test('in a private channel only its members are reached', async () => {
 test('a guest cannot list groups, and their mention of one counts for nothing', async () => {
   const channelId = await create('shared');
   users.gil = await team.join('gil');
-  await call('gil', 'JoinChannel', { channelId });
+  for (const who of ['gil', 'cy']) await call(who, 'JoinChannel', { channelId });
   await call('root', 'SetGuest', { userId: 'gil', isGuest: true });
   await set('staff', ['bob', 'gil']);
   await say('gil', channelId, '@staff @cy');

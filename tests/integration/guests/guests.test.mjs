@@ -245,7 +245,7 @@ test('a guest finds only the members of their channels', async (t) => {
   const channelId = await create('finding');
   users.cy = await team.join('cy', ['staff']);
   await call('ann', 'SetProfile', { displayName: 'Ann Émery' });
-  await call('bob', 'SetStatus', { status: { text: 'at the dentist' } });
+  await call('cy', 'SetStatus', { text: 'at the dentist' });
   await inviteGuest('gale', [channelId]);
   await add(channelId, 'ann');
   await call('cy', 'OpenDirect', { userIds: ['gale'] });
@@ -254,7 +254,7 @@ test('a guest finds only the members of their channels', async (t) => {
     [['boss'], ['ann'], ['boss', 'cy']]);
   assert.deepEqual(await Promise.all([['ann', 'cy', 'gale'], ['ann', 'bob'], ['nobody']].map((userIds) => outcome('gale', 'OpenDirect', { userIds }))),
     ['OK', 'NOT_FOUND USER_NOT_FOUND', 'NOT_FOUND USER_NOT_FOUND']);
-  assert.deepEqual((await call('gale', 'GetUsers', { userIds: ['bob'] })).users.map(({ displayName, status }) => [displayName, status]), [['bob', null]]);
+  assert.deepEqual((await call('gale', 'GetUsers', { userIds: ['bob', 'cy'] })).users.map(({ displayName, status }) => [displayName, status]), [['cy', null]]);
 
   const clients = {};
   for (const who of ['ann', 'bob', 'gale']) {

@@ -129,6 +129,26 @@ static void read_inbox(struct inbox *inbox, int person, enum inbox_scope scope)
     CHECK(inbox_walk(&walk) == 0);
 }
 
+static void copy_mentioned(void *context, const struct message *message)
+{
+    const struct bytes ids = message_mentions(message).user_ids;
+    buf_append(context, ids.data, ids.size);
+}
+
+/* A guest's message keeps only the mentions of contacts. */
+static bool is_dropped(const struct team_entry *entry, struct bytes id)
+{
+    if (!team_has_flag(entry->before, entry->author, ACCOUNT_IS_GUEST)) {
+        return false;
+    }
+    struct buf ids = {0};
+    team_walk_messages(entry->reference, &entry->after->channels[entry->channel],
+                       entry->result.sequence - 1, copy_mentioned, &ids);
+    const bool is_kept = account_list_has(buf_bytes(&ids), id);
+    buf_finish(&ids);
+    return !is_kept;
+}
+
 static void check_mentions(const struct team_entry *entry)
 {
     const struct team_replica replica = {entry->sim, "the reference", entry->reference,
@@ -143,7 +163,7 @@ static void check_mentions(const struct team_entry *entry)
         if (person == TEAM_NONE || person == entry->author ||
             !entry->after->people[person].exists ||
             team_has_flag(entry->after, person, ACCOUNT_IS_ERASED) ||
-            team_has_flag(entry->after, person, ACCOUNT_IS_GUEST)) {
+            team_has_flag(entry->after, person, ACCOUNT_IS_GUEST) || is_dropped(entry, id)) {
             continue;
         }
         struct inbox inbox = {.replica = &replica,

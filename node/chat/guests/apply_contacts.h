@@ -1,0 +1,19 @@
+/* With whom a guest shares a channel, as of the entry that is being applied. Reads find the same
+ * people with services/guests/guests.h. Errors stay in records->rc. */
+#ifndef RAFTOGRAM_CHAT_APPLY_CONTACTS_H
+#define RAFTOGRAM_CHAT_APPLY_CONTACTS_H
+
+#include "chat/attention/apply_shared.h"
+
+/* Of one command, in the guest's other channels. Whoever is not found by then is no contact. */
+#define GUEST_LOOKUPS_MAX 4096
+
+/* Returns the ids, a list (account.h), that the message may mention: all, unless it is a guest's.
+ * The result may be a view of `memory`. */
+struct bytes guests_limit_mentions(const struct attended *at, const struct command *message,
+                                   struct bytes ids, struct buf *memory);
+
+/* False if the person is a guest who may not run the bot's commands in this channel. */
+bool guests_may_command(const struct attended *at, struct bytes user_id, struct bytes bot_id);
+
+#endif
