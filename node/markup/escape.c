@@ -153,9 +153,25 @@ static bool begins_address(const char *at)
     return end > at && *end == '.' && may_be_letter(point_at(end + 1));
 }
 
+/* Skips spaces, digits and letters, up to one that may begin an address. */
+static const char *skip_words(const char *at)
+{
+    while (*at == ' ' || ((uint8_t)*at >= 0x80 && *at != WIDE_AT[0]) || isalnum((uint8_t)*at)) {
+        if (markup_may_begin_address(at)) {
+            break;
+        }
+        at++;
+    }
+    return at;
+}
+
 void markup_escape(size_t start, enum markup_plain kind, struct buf *out)
 {
     if (out->size == start || buf_failed(out)) {
+        return;
+    }
+    const char *text = buf_text(out);
+    if (skip_words(text + start) == text + out->size) {
         return;
     }
     const char *others = kind == MARKUP_TITLE ? "" : kind == MARKUP_PLAIN ? "`" : "`@:";
@@ -179,6 +195,7 @@ void markup_escape(size_t start, enum markup_plain kind, struct buf *out)
                                (kind == MARKUP_LITERAL && strncmp(at, WIDE_AT, 3) == 0)) {
             buf_append_text(out, DRAFT_SIGN);
         }
+        end = skip_words(end);
         buf_append(out, at, (size_t)(end - at));
     }
     out->failed |= buf_failed(&copy);
@@ -242,9 +259,18 @@ static const char *read_line(const char *at, struct line *line)
         } else if (is_one_of(*at, DRAFT_SIGN DRAFT_OPEN DRAFT_CLOSE)) {
             flags |= *at == DRAFT_SIGN[0] ? IS_PLAIN : *at == DRAFT_OPEN[0] ? OPENS : CLOSES;
         } else {
-            buf_append_byte(&line->bytes, (uint8_t)*at);
-            buf_append_byte(&line->flags, flags);
+            size_t size = 1;
+            while ((uint8_t)at[size] > '\n' && (uint8_t)at[size] < (uint8_t)DRAFT_CLOSE[0]) {
+                size++;
+            }
+            buf_append(&line->bytes, at, size);
+            uint8_t *added = buf_extend(&line->flags, size);
+            if (added != NULL) {
+                memset(added, flags & IS_ADDRESS, size);
+                added[0] = flags;
+            }
             flags &= IS_ADDRESS;
+            at += size - 1;
         }
     }
     buf_append_byte(&line->flags, 0);
@@ -252,11 +278,22 @@ static const char *read_line(const char *at, struct line *line)
     return at;
 }
 
-/* Returns the end of an address, of a run of one mark, or of a byte. */
+static bool is_in_words(const struct line *line, const char *at)
+{
+    return flags_at(line, at) == 0 && (*at == ' ' || (uint8_t)*at >= 0x80 || isalnum((uint8_t)*at));
+}
+
+/* Returns the end of an address, of a run of one mark, of words, or of a byte. */
 static const char *skip_piece(const struct line *line, const char *at)
 {
     const uint8_t kind = flags_at(line, at) & (IS_PLAIN | IS_ADDRESS);
     const char *end = at + 1;
+    if (is_in_words(line, at)) {
+        while (is_in_words(line, end)) {
+            end++;
+        }
+        return end;
+    }
     while (*end != '\0' && (flags_at(line, end) & ~IS_AFTER_SEAM) == kind &&
            (kind == IS_ADDRESS || (*end == *at && is_one_of(*at, MARKS)))) {
         end++;

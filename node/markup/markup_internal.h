@@ -11,8 +11,16 @@
 #define DRAFT_SEAM "\xfd"    /* around a reference to a person or a channel */
 #define DRAFT_ADDRESS "\xfc" /* around an address that is its own label */
 #define DRAFT_OPEN "\xfb"    /* before "**", "~~" or "_" */
-#define DRAFT_CLOSE "\xfa"
+#define DRAFT_CLOSE "\xfa"   /* the lowest of them */
 #define DRAFT_BYTES DRAFT_SIGN DRAFT_SEAM DRAFT_ADDRESS DRAFT_OPEN DRAFT_CLOSE
+
+/* A quick test for "http" and "www", in either case. `at` is before the NUL of its text. */
+static inline bool markup_may_begin_address(const char *at)
+{
+    const int first = at[0] | 0x20;
+    const int second = at[1] | 0x20;
+    return (first == 'h' && second == 't') || (first == 'w' && second == 'w');
+}
 
 bool markup_is_web_address(struct bytes url);
 /* These know the letters and digits of the common scripts. */
@@ -39,8 +47,8 @@ void mrkdwn_write(const struct slack_writer *writer, const json_t *value, bool h
 
 /* The same for a text in Markdown, in which only Slack's references and escapes are converted. */
 void mrkdwn_write_markdown(const struct slack_writer *writer, const json_t *value);
-/* As mrkdwn_append() for a text of an app, without its references. */
-void mrkdwn_append_text(const char *text, struct buf *out);
+/* As mrkdwn_write() for a text of an app, without its references. */
+void mrkdwn_write_text(const char *text, struct buf *out);
 
 /* Appends a reference to a person ('@') or a channel ('#'). `label` may be empty. */
 void mrkdwn_append_reference(const struct markup_dialect *dialect, char sign, struct bytes id,

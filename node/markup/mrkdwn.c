@@ -31,7 +31,7 @@ static struct bytes bytes_of(const char *begin, const char *end)
 
 static bool begins_with(const char *at, const char *end, const char *prefix)
 {
-    return bytes_has_prefix(bytes_of(at, end), bytes_of_text(prefix));
+    return at < end && *at == *prefix && bytes_has_prefix(bytes_of(at, end), bytes_of_text(prefix));
 }
 
 /* Returns the first of `signs`, or `end`. */
@@ -59,7 +59,7 @@ void mrkdwn_unescape(struct bytes text, struct buf *out)
         const char *next = find(at, end, "&");
         buf_append(out, at, (size_t)(next - at));
         at = next;
-        for (size_t i = 0; i < sizeof(escapes) / sizeof(escapes[0]); i++) {
+        for (size_t i = 0; at < end && i < sizeof(escapes) / sizeof(escapes[0]); i++) {
             if (begins_with(at, end, escapes[i].escape)) {
                 buf_append_byte(out, (uint8_t)escapes[i].sign);
                 at += strlen(escapes[i].escape);
@@ -390,9 +390,11 @@ static const char *take_emphasis(struct span span, const char *at, const char *s
         return NULL;
     }
     const char *marks = mark == '*' ? "**" : mark == '~' ? "~~" : "_";
-    buf_printf(out, DRAFT_OPEN "%s", marks);
+    buf_append_text(out, DRAFT_OPEN);
+    buf_append_text(out, marks);
     append_span(part_of(span, at + 1, close), true, out);
-    buf_printf(out, DRAFT_CLOSE "%s", marks);
+    buf_append_text(out, DRAFT_CLOSE);
+    buf_append_text(out, marks);
     return close + 1;
 }
 
@@ -565,14 +567,12 @@ void mrkdwn_write_markdown(const struct slack_writer *writer, const json_t *valu
     buf_finish(&source);
 }
 
-void mrkdwn_append_text(const char *text, struct buf *out)
+void mrkdwn_write_text(const char *text, struct buf *out)
 {
     static const struct markup_dialect dialect = {.is_from_app = true};
-    const size_t start = out->size;
     const struct span span = {
         .begin = text, .end = text + strlen(text), .dialect = &dialect, .keeps_blocks = true};
     append_span(span, true, out);
-    markup_finish(start, out);
 }
 
 void mrkdwn_append(const json_t *value, bool has_marks, const struct markup_dialect *dialect,

@@ -13,6 +13,7 @@
 #define QUOTE_SIGNS_MAX 4 /* so many in a row are a merge conflict */
 #define LEVEL_MAX 12
 #define COLUMNS_MAX 30
+#define BLOCKS_MIN 1000
 
 struct reader {
     const struct plain_options *options;
@@ -389,6 +390,26 @@ static size_t color_size(struct bytes text, bool is_hex)
     return size;
 }
 
+/* Returns how many bytes at the start are neither controls nor invalid. The last character begins
+ * within `size_max`. */
+static size_t ordinary_size(struct bytes text, size_t size_max)
+{
+    const uint8_t *data = text.data;
+    size_t at = 0;
+    while (at < text.size && at < size_max) {
+        if ((data[at] >= ' ' && data[at] < 0x7f) || data[at] == '\n' || data[at] == '\t') {
+            at++;
+            continue;
+        }
+        const size_t size = bytes_utf8_character((struct bytes){data + at, text.size - at});
+        if (size == 0 || text_is_control(text_code_point((struct bytes){data + at, size}))) {
+            break;
+        }
+        at += size;
+    }
+    return at;
+}
+
 /* Returns the rest. */
 static struct bytes copy_without_controls(struct bytes text, struct buf *out)
 {
@@ -401,6 +422,7 @@ static struct bytes copy_without_controls(struct bytes text, struct buf *out)
         } else if (point == 0x2028 || point == 0x2029) {
             buf_append_byte(out, ' ');
         } else if (point == '\n' || point == '\t' || !text_is_control(point)) {
+            size = ordinary_size(text, PLAIN_SOURCE_BYTES_MAX - out->size);
             buf_append(out, text.data, size);
         }
         text = (struct bytes){(const uint8_t *)text.data + size, text.size - size};
@@ -419,8 +441,11 @@ void plain_append(struct bytes text, const struct plain_options *options, struct
         plain_append_inline(bytes_of_text(line + 4), options, &plain);
         line = "";
     }
-    for (; *line != '\0' && plain.size <= options->size_max && !buf_failed(&plain);
-         line = after(line)) {
+    /* Empty lines add nothing to the result, and would all be read for each recipient. */
+    size_t blocks_left = options->size_max > BLOCKS_MIN ? options->size_max : BLOCKS_MIN;
+    for (;
+         *line != '\0' && plain.size <= options->size_max && blocks_left > 0 && !buf_failed(&plain);
+         line = after(line), blocks_left--) {
         line = append_block(&reader, line);
     }
     buf_append(out, plain.data, plain.size);

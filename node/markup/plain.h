@@ -8,7 +8,8 @@
 #define PLAIN_SOURCE_BYTES_MAX 65536 /* the rest of a text is not read */
 
 struct plain_options {
-    size_t size_max; /* no further line is read once the result is longer */
+    /* No further line is read once the result is longer, nor after so many (at least 1,000). */
+    size_t size_max;
     /* Gets what follows an "@" outside code and quotations, as it is written. If the message
      * mentions such an account, it appends the mention and returns true. */
     bool (*append_mention)(void *context, struct bytes id, struct buf *out);

@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 #include "base/text_file.h"
-#include "markup/markup.h"
+#include "markup/markup_internal.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -605,6 +605,19 @@ static const char *take_sign(struct line *line, const char *at)
     }
 }
 
+/* Returns how many bytes are text, given that the first is: up to a case of take_sign(). */
+static size_t text_size(const struct line *line, const char *at)
+{
+    static const bool is_sign[256] = {
+        ['*'] = true,  ['_'] = true, ['~'] = true, ['`'] = true, ['['] = true,  ['<'] = true,
+        ['\\'] = true, [':'] = true, ['#'] = true, ['@'] = true, [0xe2] = true, [0xef] = true};
+    const char *end = line->budget->signs_left > 0 ? at + 1 : line->end;
+    while (end < line->end && !is_sign[(uint8_t)*end] && !markup_may_begin_address(end)) {
+        end++;
+    }
+    return (size_t)(end - at);
+}
+
 /* `line` has all but the text. */
 static void append_text(struct bytes text, struct line line)
 {
@@ -619,10 +632,10 @@ static void append_text(struct bytes text, struct line line)
     for (const char *at = line.text; *at != '\0';) {
         const char *next = line.budget->signs_left > 0 ? take_sign(&line, at) : NULL;
         line.budget->signs_left -= next != NULL;
-        at = next != NULL ? next : copy(&line, at, 1);
+        at = next != NULL ? next : copy(&line, at, text_size(&line, at));
     }
     out->failed |= buf_failed(&source) || buf_failed(&line.runs);
-    if (!buf_failed(out)) {
+    if (!buf_failed(out) && line.runs.size > 0) {
         erase_pairs((void *)line.runs.data, line.runs.size / sizeof(struct run), line.has_tokens,
                     out->data);
         for (size_t i = size; i < out->size; i++) {

@@ -22,13 +22,15 @@ struct line {
 
 static void append_escaped(const char *at, const char *end, struct buf *out)
 {
+    const char *begin = at;
     for (; at < end; at++) {
         if (*at == '&' || *at == '<' || *at == '>') {
+            buf_append(out, begin, (size_t)(at - begin));
             buf_append_text(out, *at == '&' ? "&amp;" : *at == '<' ? "&lt;" : "&gt;");
-        } else {
-            buf_append_byte(out, (uint8_t)*at);
+            begin = at + 1;
         }
     }
+    buf_append(out, begin, (size_t)(at - begin));
 }
 
 void mrkdwn_escape(struct bytes text, struct buf *out)
@@ -52,9 +54,12 @@ static void write_code(const char *at, const char *end, struct buf *out)
     }
     const char *marks = count >= 3 || at + strcspn(at, "`") < end ? FENCE : "`";
     buf_append_text(out, marks);
-    for (; at < end; at++) {
-        append_escaped(at, at + 1, out);
-        buf_append_text(out, strncmp(at, FENCE, 3) == 0 ? MARKUP_JOINER : "");
+    while (at < end) {
+        const char *tick = memchr(at, '`', (size_t)(end - at));
+        const char *next = tick != NULL ? tick + 1 : end;
+        append_escaped(at, next, out);
+        buf_append_text(out, strncmp(next - 1, FENCE, 3) == 0 ? MARKUP_JOINER : "");
+        at = next;
     }
     buf_append_text(out, marks);
 }
@@ -134,6 +139,14 @@ static void write_sign(struct line *line, const char *at, bool was_escaped)
     buf_append_text(line->out, is_guarded && strchr(MARKS, *at) != NULL ? MARKUP_JOINER : "");
 }
 
+/* Neither a token nor a sign that write_sign() may change. */
+static bool is_ordinary(char byte)
+{
+    static const bool is_sign[256] = {['*'] = true, ['_'] = true, ['~'] = true, ['`'] = true,
+                                      ['&'] = true, ['<'] = true, ['>'] = true};
+    return (uint8_t)byte < PLAIN_OPENS && !is_sign[(uint8_t)byte];
+}
+
 static void write_tokens(struct line *line)
 {
     const char *at = line->begin;
@@ -155,6 +168,12 @@ static void write_tokens(struct line *line)
             write_sign(line, ++at, true);
         } else if (token >= PLAIN_OPENS && token < PLAIN_ESCAPE) {
             write_emphasis(line, at);
+        } else if (is_ordinary(*at)) {
+            const char *begin = at;
+            while (at + 1 < line->end && is_ordinary(at[1])) {
+                at++;
+            }
+            buf_append(line->out, begin, (size_t)(at + 1 - begin));
         } else {
             write_sign(line, at, false);
         }
@@ -164,8 +183,12 @@ static void write_tokens(struct line *line)
 static bool read_alike(struct buf *a, struct buf *b)
 {
     struct buf read[2] = {{0}};
-    mrkdwn_append_text(buf_text(a), &read[0]);
-    mrkdwn_append_text(buf_text(b), &read[1]);
+    mrkdwn_write_text(buf_text(a), &read[0]);
+    mrkdwn_write_text(buf_text(b), &read[1]);
+    if (!bytes_equal(buf_bytes(&read[0]), buf_bytes(&read[1]))) { /* equal drafts end up equal */
+        markup_finish(0, &read[0]);
+        markup_finish(0, &read[1]);
+    }
     const bool are_alike = bytes_equal(buf_bytes(&read[0]), buf_bytes(&read[1]));
     buf_finish(&read[0]);
     buf_finish(&read[1]);
