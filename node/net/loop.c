@@ -16,12 +16,15 @@ static bool has_work(const struct net_loop *loop)
 {
     return !list_is_empty(&loop->tasks) || !list_is_empty(&loop->dirty) ||
            !list_is_empty(&loop->unread) || !list_is_empty(&loop->doomed) ||
-           !fair_queue_is_empty(&loop->costly);
+           !fair_queue_is_empty(&loop->costly) || !fair_queue_is_empty(&loop->turns);
 }
 
 static void run_and_flush(struct net_loop *loop, bool is_own_thread)
 {
     net_run_tasks(loop);
+    if (is_own_thread) {
+        net_run_turns(loop);
+    }
     for (int i = 0; i < FLUSHES_MAX && has_work(loop); i++) {
         net_run_tasks(loop);
         net_flush_dirty(loop, is_own_thread); /* a ring belongs to one thread */
@@ -92,8 +95,9 @@ void *net_loop_main(void *context)
         net_destroy_doomed(loop);
     }
     (void)mailbox_drain(&loop->mailbox, &loop->tasks);
-    while (!list_is_empty(&loop->tasks)) {
+    while (!list_is_empty(&loop->tasks) || !fair_queue_is_empty(&loop->turns)) {
         net_run_tasks(loop);
+        net_run_turns(loop);
     }
     send_ring_destroy(loop->ring);
     pthread_mutex_unlock(&loop->lock);
@@ -161,6 +165,7 @@ int net_loop_init(struct net_loop *loop, struct net_port *port)
         list_init(lists[i]);
     }
     fair_queue_init(&loop->costly);
+    fair_queue_init(&loop->turns);
     loop->port = port;
     loop->now_ns = clock_monotonic_ns(clock_system());
     loop->settle_task.run = run_settle;
@@ -193,6 +198,7 @@ void net_loop_finish(struct net_loop *loop)
     }
     mailbox_finish(&loop->mailbox);
     fair_queue_finish(&loop->costly);
+    fair_queue_finish(&loop->turns);
     tls_port_destroy(loop->tls);
     free(loop->spare);
     free(loop->scratch);

@@ -47,6 +47,10 @@ void net_post(struct net_loop *loop, struct net_task *task);
 /* As net_post(), but if the loop sleeps, runs the task and sends its output on this thread, which
  * saves a wake-up. The caller holds no lock. */
 void net_run(struct net_loop *loop, struct net_task *task);
+/* As net_post(), for work whose cost a client decides. Owners take turns and are charged the time,
+ * and all such tasks share one slice of each iteration. One owner's stay in order. On the loop.
+ * Returns false if the task was posted already. */
+bool net_post_in_turn(struct net_loop *loop, uint32_t owner, struct net_task *task);
 bool net_is_current(const struct net_loop *loop);
 /* The monotonic time at which the current iteration began. On the loop. */
 uint64_t net_now_ns(const struct net_loop *loop);

@@ -101,6 +101,7 @@ struct net_loop {
     struct list blocked; /* their sockets are full */
     struct list doomed;
     struct fair_queue costly;             /* have input, and wait for their turn */
+    struct fair_queue turns;              /* of net_post_in_turn() */
     const struct net_connection *writing; /* whose `writable` runs */
     struct net_chunk *spare;              /* a free one of the largest size */
     uint8_t *scratch;                     /* NET_READ_BYTES_MAX */
@@ -140,6 +141,8 @@ struct net_port {
 struct net_loop *net_enter(struct net_loop *loop);
 /* Runs the tasks that are queued at its start. */
 void net_run_tasks(struct net_loop *loop);
+/* Runs the tasks that wait for their owner's turn, for a limited time. */
+void net_run_turns(struct net_loop *loop);
 
 /* ---- memory.c ---- */
 

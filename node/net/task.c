@@ -8,6 +8,8 @@
 #define LATE_NS NS_PER_S
 #define GRACE_NS (20 * NS_PER_MS)
 
+#define TURNS_SLICE_NS NS_PER_MS
+
 static _Thread_local struct net_loop *current;
 
 struct net_loop *net_enter(struct net_loop *loop)
@@ -44,6 +46,23 @@ void net_post(struct net_loop *loop, struct net_task *task)
     }
 }
 
+bool net_post_in_turn(struct net_loop *loop, uint32_t owner, struct net_task *task)
+{
+    if (atomic_exchange(&task->is_posted, true)) {
+        return false;
+    }
+    fair_queue_push(&loop->turns, owner, &task->link);
+    return true;
+}
+
+static void run_task(struct list *link, void *context)
+{
+    struct net_task *task = LIST_ENTRY(link, struct net_task, link);
+    /* An exchange, so that the task sees the writes of a thread whose post was merged. */
+    (void)atomic_exchange(&task->is_posted, false);
+    task->run(task);
+}
+
 void net_run_tasks(struct net_loop *loop)
 {
     struct list tasks;
@@ -51,11 +70,13 @@ void net_run_tasks(struct net_loop *loop)
     list_splice_back(&tasks, &loop->tasks);
     struct list *link;
     while ((link = list_pop_front(&tasks)) != NULL) {
-        struct net_task *task = LIST_ENTRY(link, struct net_task, link);
-        /* An exchange, so that the task sees the writes of a thread whose post was merged. */
-        (void)atomic_exchange(&task->is_posted, false);
-        task->run(task);
+        run_task(link, NULL);
     }
+}
+
+void net_run_turns(struct net_loop *loop)
+{
+    fair_queue_serve(&loop->turns, TURNS_SLICE_NS, run_task, NULL);
 }
 
 static void arm(struct net_timer *timer, uint64_t at_ns)
