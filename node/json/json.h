@@ -55,6 +55,9 @@ struct json_error {
 /* Appends the message as compact JSON. Strings must be UTF-8 (bad ones are written with U+FFFD). On
  * failure, buf_failed() is true. Writes directly into the buffer, without a tree. */
 void json_encode(const ProtobufCMessage *message, enum json_names names, struct buf *out);
+/* As json_encode() with JSON_NAMES_CAMEL, but each StoredMessage whose payload is UTF-8 has `text`
+ * in place of `payload`. */
+void json_encode_text_form(const ProtobufCMessage *message, struct buf *out);
 
 /* Decodes an object. The message is freed by protobuf_c_message_free_unpacked(out, NULL).
  * Errors: ERR_INVALID (not JSON, not an object, a wrong type, not UTF-8, too deep), ERR_NOMEM. */

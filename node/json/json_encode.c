@@ -12,6 +12,7 @@
 struct encoder {
     struct buf *out;
     enum json_names names;
+    bool is_text_form;
 };
 
 static void encode_message(const struct encoder *encoder, const ProtobufCMessage *message);
@@ -278,6 +279,24 @@ static bool is_absent_permissions(const ProtobufCFieldDescriptor *field,
            *(void *const *)json_member(message, field->offset) == NULL;
 }
 
+/* Returns false, and writes nothing, unless the field is a message's payload in UTF-8. */
+static bool encode_as_text(const ProtobufCFieldDescriptor *field, const ProtobufCMessage *message,
+                           bool is_first, struct buf *out)
+{
+    if (message->descriptor != &raftogram__v1__stored_message__descriptor ||
+        field->offset != offsetof(Raftogram__V1__StoredMessage, payload)) {
+        return false;
+    }
+    const ProtobufCBinaryData *payload = json_member(message, field->offset);
+    const struct bytes text = {payload->data, payload->len};
+    if (!bytes_is_utf8(text)) {
+        return false;
+    }
+    append_name(out, "text", false, is_first);
+    json_append_string(out, text);
+    return true;
+}
+
 static void encode_message(const struct encoder *encoder, const ProtobufCMessage *message)
 {
     const ProtobufCMessageDescriptor *descriptor = message->descriptor;
@@ -288,8 +307,10 @@ static void encode_message(const struct encoder *encoder, const ProtobufCMessage
             is_absent_permissions(field, message)) {
             continue;
         }
-        append_name(encoder->out, field->name, encoder->names == JSON_NAMES_CAMEL, is_first);
-        encode_field(encoder, field, message);
+        if (!encoder->is_text_form || !encode_as_text(field, message, is_first, encoder->out)) {
+            append_name(encoder->out, field->name, encoder->names == JSON_NAMES_CAMEL, is_first);
+            encode_field(encoder, field, message);
+        }
         is_first = false;
         if (encoder->names == JSON_NAMES_GO && strchr(field->name, '_') != NULL) {
             append_name(encoder->out, field->name, true, false);
@@ -302,5 +323,11 @@ static void encode_message(const struct encoder *encoder, const ProtobufCMessage
 void json_encode(const ProtobufCMessage *message, enum json_names names, struct buf *out)
 {
     struct encoder encoder = {.out = out, .names = names};
+    encode_message(&encoder, message);
+}
+
+void json_encode_text_form(const ProtobufCMessage *message, struct buf *out)
+{
+    struct encoder encoder = {.out = out, .names = JSON_NAMES_CAMEL, .is_text_form = true};
     encode_message(&encoder, message);
 }

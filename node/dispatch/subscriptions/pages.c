@@ -186,75 +186,6 @@ void stored_messages_destroy(struct stored_messages *messages)
     free(messages);
 }
 
-static const char *kind_name(Raftogram__V1__MessageKind kind)
-{
-    const ProtobufCEnumValue *value =
-        protobuf_c_enum_descriptor_get_value(&raftogram__v1__message_kind__descriptor, (int)kind);
-    return value != NULL ? value->name : "MESSAGE";
-}
-
-static void append_extras(const Raftogram__V1__StoredMessage *message, struct buf *out)
-{
-    for (size_t i = 0; i < message->n_buttons; i++) {
-        buf_append_text(out, i > 0 ? "," : ",\"buttons\":[");
-        json_encode(&message->buttons[i]->base, JSON_NAMES_CAMEL, out);
-    }
-    if (message->n_buttons > 0) {
-        buf_append_byte(out, ']');
-    }
-    if (message->cause_case == RAFTOGRAM__V1__STORED_MESSAGE__CAUSE_INTERACTION) {
-        buf_append_text(out, ",\"interaction\":");
-        json_encode(&message->interaction->base, JSON_NAMES_CAMEL, out);
-    }
-    if (message->subject_case == RAFTOGRAM__V1__STORED_MESSAGE__SUBJECT_ABOUT_CHANNEL_ID) {
-        buf_append_text(out, ",\"aboutChannelId\":");
-        json_append_string(out, bytes_of_text(message->about_channel_id));
-    }
-}
-
-/* Writes a StoredMessage as the JSON codec does, but with `text` if the payload is UTF-8. */
-static void append_text_message(const Raftogram__V1__StoredMessage *message, struct buf *out)
-{
-    struct bytes payload = {message->payload.data, message->payload.len};
-    buf_append_text(out, "{\"sequence\":\"");
-    json_append_u64(out, message->sequence);
-    buf_append_text(out, "\",\"authorId\":");
-    json_append_string(out, bytes_of_text(message->author_id));
-    buf_append_text(out, ",\"text\":");
-    json_append_string(out, payload);
-    buf_append_text(out, ",\"clientMessageId\":");
-    json_append_string(out, bytes_of_text(message->client_message_id));
-    buf_append_text(out, ",\"timestampUnixMs\":\"");
-    json_append_i64(out, message->timestamp_unix_ms);
-    buf_append_text(out, "\",\"kind\":\"");
-    buf_append_text(out, kind_name(message->kind));
-    buf_append_text(out, "\",\"targetSequence\":\"");
-    json_append_u64(out, message->target_sequence);
-    buf_append_text(out, message->is_deleted ? "\",\"isDeleted\":true,\"files\":["
-                                             : "\",\"isDeleted\":false,\"files\":[");
-    for (size_t i = 0; i < message->n_files; i++) {
-        buf_append_text(out, i > 0 ? "," : "");
-        json_encode(&message->files[i]->base, JSON_NAMES_CAMEL, out);
-    }
-    buf_append_text(out, message->is_from_hook ? "],\"isFromHook\":true" : "]");
-    if (message->sender_case == RAFTOGRAM__V1__STORED_MESSAGE__SENDER_SENDER_ID) {
-        buf_append_text(out, ",\"senderId\":");
-        json_append_string(out, bytes_of_text(message->sender_id));
-    }
-    if (message->decision_case == RAFTOGRAM__V1__STORED_MESSAGE__DECISION_MENTIONED) {
-        buf_append_text(out, ",\"mentioned\":");
-        json_encode(&message->mentioned->base, JSON_NAMES_CAMEL, out);
-    }
-    if (message->thread_sequence != 0) {
-        buf_printf(out, ",\"threadSequence\":\"%llu\"",
-                   (unsigned long long)message->thread_sequence);
-    }
-    buf_append_text(out, message->is_thread_only ? ",\"isThreadOnly\":true" : "");
-    buf_append_text(out, message->is_imported ? ",\"isImported\":true" : "");
-    append_extras(message, out);
-    buf_append_byte(out, '}');
-}
-
 /* Appends the array, at most `bytes_max` bytes but at least one message. Returns the number of
  * messages. */
 static size_t append_messages(struct Raftogram__V1__StoredMessage *const *messages, size_t count,
@@ -268,9 +199,8 @@ static size_t append_messages(struct Raftogram__V1__StoredMessage *const *messag
         if (i > 0) {
             buf_append_byte(out, ',');
         }
-        struct bytes payload = {messages[i]->payload.data, messages[i]->payload.len};
-        if (as_text && bytes_is_utf8(payload)) {
-            append_text_message(messages[i], out);
+        if (as_text) {
+            json_encode_text_form(&messages[i]->base, out);
         } else {
             json_encode(&messages[i]->base, JSON_NAMES_CAMEL, out);
         }
