@@ -29,8 +29,8 @@ from plain_clients import Client, Service, running
 
 # These have the shipped daily allowances too, which would end the other floods at once.
 SHIPPED_ROWS = ("thread-replies", "unread-responses", "pushes")
-ROWS = ("unread", "watchers", "searches", "history", "uploads", "hook-posts", "channels", "direct-channels",
-        *SHIPPED_ROWS)
+ROWS = ("unread", "watchers", "searches", "history", "slack-history", "uploads", "hook-posts", "channels",
+        "direct-channels", *SHIPPED_ROWS)
 SHIPPED_LIMITS = "limits:\n  per_client: {channels_per_day: 200, bytes_per_day: 512MiB}\n"
 MEMORY_MIB = 512  # limits.memory, as by default
 PROBES = ("delivery", "login", "channel list", "/livez")
@@ -117,6 +117,10 @@ class Team:
         self.write(GENERAL, 20_000, lambda _: "x" * 1000)
         pages = ({"channelId": GENERAL, "afterSequence": after, "limit": 1000} for after in range(1, 19_000, 97))
         return floods.calls("ReadHistory", itertools.cycle(pages))
+
+    def slack_history(self) -> floods.Flood:
+        self.write(GENERAL, 1, lambda _: "*a _b `c #d " * 3400)  # 40 kB of signs that Slack might take for markup
+        return floods.slack_history(GENERAL)
 
     def uploads(self) -> floods.Flood:
         return floods.uploads(GENERAL)
@@ -275,8 +279,9 @@ class Section(goals.Section):
         is_shipped = row in SHIPPED_ROWS
         factor = SHIPPED_SECONDS_FACTOR if is_shipped else SECONDS_FACTOR
         seconds = self.arguments.seconds * (PAUSED_SECONDS_FACTOR if row == "thread-replies" else factor)
+        settings = "slack: {enabled: true}\n" if row == "slack-history" else ""
         with (fairness_pushes.running() as push_service,
-              running(self.cluster(name, SHIPPED_LIMITS + push_service.settings() if is_shipped else ""),
+              running(self.cluster(name, SHIPPED_LIMITS + push_service.settings() if is_shipped else settings),
                       self.arguments.keep) as service):
             team = Team(service, self.setup_code, push_service)
             flood = getattr(team, row.replace("-", "_"))()

@@ -2,6 +2,7 @@
 A flood runs in a process of its own, and parses as little as it can, so that the node is the bottleneck."""
 
 import asyncio
+import base64
 import contextlib
 import itertools
 import json
@@ -20,6 +21,7 @@ CONNECTIONS = 64  # limits.per_client, as by default
 CALLS = 256
 SUBSCRIPTIONS = 1000
 SOCKETS = 4
+SLACK_CONNECTIONS = 60
 UNREAD_SOCKETS = 16
 UNREAD_CALLS = 9  # on each
 UPLOADS = 20  # unattached ones of one caller
@@ -158,6 +160,19 @@ def uploads(channel: str) -> Flood:
         body = os.urandom(UPLOAD_BYTES)
         await asyncio.gather(*(post_forever(member, f"/v1/files?channel={channel}&name=flood", body, attach)
                                for _ in range(UPLOADS)))
+
+    return flood
+
+
+def slack_history(channel: str) -> Flood:
+    async def check(_: account_clients.Connection, response: bytes) -> None:
+        if not response.startswith(b'{"ok":true'):  # Slack's errors have the status 200
+            raise RuntimeError(response[:200])
+
+    async def flood(member: Member) -> None:
+        body = json.dumps({"channel": "C" + base64.b32encode(channel.encode()).decode().rstrip("=")}).encode()
+        await asyncio.gather(*(post_forever(member, "/slack/api/conversations.history", body, check)
+                               for _ in range(SLACK_CONNECTIONS)))
 
     return flood
 

@@ -1,7 +1,6 @@
 /* Unary calls: their limits, and their way from the node's thread back to the loop. */
 #include "common/session.h"
 
-#include "raftogram/v1/messaging.pb-c.h"
 #include "json/json.h"
 
 #include <string.h>
@@ -21,6 +20,17 @@ static void run_finish(struct net_task *task)
     client_session_unref(session);
 }
 
+static void run_done(struct net_task *task)
+{
+    struct client_call *call = CONTAINER_OF(task, struct client_call, task);
+    if (call->kind->is_converting && !call->dispatch.method->has_effects) {
+        task->run = run_finish;
+        (void)net_post_in_turn(call->session->loop, client_owner(call->session), task);
+    } else {
+        run_finish(task);
+    }
+}
+
 /* Any thread. */
 static void on_done(struct dispatch_call *dispatch)
 {
@@ -29,7 +39,7 @@ static void on_done(struct dispatch_call *dispatch)
     if (completing == call) {
         completing = NULL;
     } else {
-        call->task.run = run_finish;
+        call->task.run = run_done;
         net_post(call->session->loop, &call->task);
     }
 }
@@ -42,7 +52,7 @@ static void run_complete(struct net_task *task)
     bool is_done = completing == NULL; /* else a reader has it */
     completing = NULL;
     if (is_done) {
-        run_finish(task);
+        run_done(task);
     }
 }
 
@@ -122,13 +132,9 @@ struct client_call *client_call_create(struct client_session *session,
 
 void client_call_append_json(const struct client_call *call, struct buf *out)
 {
-    if (call->is_text && call->dispatch.method->id == DISPATCH_READ_HISTORY) {
-        const Raftogram__V1__ReadHistoryResponse *history =
-            CONTAINER_OF(call->dispatch.response, const Raftogram__V1__ReadHistoryResponse, base);
-        buf_append_text(out, "{\"messages\":");
-        dispatch_messages_json(history->messages, history->n_messages, true, out);
-        buf_printf(out, ",\"hasMore\":%s}", history->has_more ? "true" : "false");
-        return;
+    if (call->is_text) {
+        json_encode_text_form(call->dispatch.response, out);
+    } else {
+        json_encode(call->dispatch.response, JSON_NAMES_CAMEL, out);
     }
-    json_encode(call->dispatch.response, JSON_NAMES_CAMEL, out);
 }

@@ -7,6 +7,18 @@ static void run_done(struct net_task *task)
     errand->done(errand);
 }
 
+void errand_yield(struct errand *errand, struct net_loop *loop, uint32_t owner)
+{
+    errand->task.run = run_done;
+    (void)net_post_in_turn(loop, owner, &errand->task);
+}
+
+static void run_returned(struct net_task *task)
+{
+    struct errand *errand = CONTAINER_OF(task, struct errand, task);
+    errand_yield(errand, errand->loop, errand->job.owner);
+}
+
 static void run_job(struct reader_job *job, struct reader *reader)
 {
     struct errand *errand = CONTAINER_OF(job, struct errand, job);
@@ -19,7 +31,7 @@ void errand_start(struct errand *errand, struct dispatch *dispatch, struct net_l
 {
     errand->job.run = run_job;
     errand->job.owner = owner;
-    errand->task.run = run_done;
+    errand->task.run = run_returned;
     errand->loop = loop;
     dispatch_post_parsing(dispatch, &errand->job);
 }

@@ -137,7 +137,7 @@ static bool submit(struct exchange *exchange)
 {
     static struct pool pool = POOL(struct attempt);
     static const struct client_call_kind kind = {
-        .pool = &pool, .encode = encode_response, .finish = finish_call};
+        .pool = &pool, .encode = encode_response, .finish = finish_call, .is_converting = true};
     struct client_session *session = exchange->session;
     drop(exchange, &exchange->response, &exchange->response_claim);
     ProtobufCMessage *message = unpack(exchange->method->input, &exchange->message);

@@ -99,6 +99,8 @@ struct client_call_kind {
     /* For client_call_parse(): sets or completes dispatch.request. False: dispatch.status says why
      * not. On the loop or on the parser's thread. */
     bool (*parse)(struct client_call *call, struct bytes body);
+    /* `finish` converts the response, so after a read it runs in the caller's turn. */
+    bool is_converting;
 };
 
 struct client_call {

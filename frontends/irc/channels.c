@@ -467,6 +467,28 @@ static void deliver(struct irc_channel *channel)
     }
 }
 
+static void run_delivery(struct net_task *task)
+{
+    struct irc_client *client = CONTAINER_OF(task, struct irc_client, delivery);
+    struct feed_source *source = client->feed.current;
+    struct irc_channel *channel = source != NULL ? channel_of(source) : NULL;
+    if (!client->is_closing && channel != NULL) {
+        deliver(channel);
+    } else if (!client->is_closing) {
+        net_wake(client->net); /* its channel has gone, and the page must be released */
+    }
+    client_session_unref(&client->session);
+}
+
+static void deliver_in_turn(struct irc_client *client)
+{
+    struct client_session *session = &client->session;
+    client->delivery.run = run_delivery;
+    if (net_post_in_turn(session->loop, client_owner(session), &client->delivery)) {
+        client_session_ref(session);
+    }
+}
+
 void irc_channels_written(struct irc_client *client)
 {
     struct feed *feed = &client->feed;
@@ -481,7 +503,7 @@ void irc_channels_written(struct irc_client *client)
     if (channel == NULL || client->page_at == dispatch_page_rows(feed->page)->count) {
         feed_next(feed);
     } else {
-        deliver(channel);
+        deliver_in_turn(client);
     }
 }
 
@@ -496,7 +518,7 @@ static void on_page(struct feed_source *source, struct bytes encoded, size_t mes
         net_wake(client->net);
     } else {
         client->page_at = client->quoted = 0;
-        deliver(channel_of(source));
+        deliver_in_turn(client);
     }
     irc_poll(client);
 }

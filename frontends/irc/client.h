@@ -114,9 +114,10 @@ struct irc_client {
     uint64_t tick_ns;  /* when subscriptions or marks need a look */
 
     struct feed feed;
-    size_t page_at;    /* the next message of the feed's page */
-    size_t page_bytes; /* what pages have added to the unsent output */
-    uint64_t quoted;   /* the target in that page that `quote` describes; 0: none */
+    struct net_task delivery; /* renders the feed's page; holds a reference while it is posted */
+    size_t page_at;           /* the next message of the feed's page */
+    size_t page_bytes;        /* what pages have added to the unsent output */
+    uint64_t quoted;          /* the target in that page that `quote` describes; 0: none */
     struct buf quote;
     bool is_quoting; /* the page waits for `quote` */
     struct sent_marks sent;

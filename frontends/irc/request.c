@@ -115,11 +115,28 @@ void irc_call(struct irc_request *request, enum dispatch_method_id method,
 
 /* ---- waits ---- */
 
+static bool is_drained(const struct irc_request *request)
+{
+    return net_unsent(request->client->net) == 0;
+}
+
+static void run_turn(struct net_task *task)
+{
+    struct irc_request *request = CONTAINER_OF(task, struct irc_request, turn);
+    irc_run(request, request->then);
+}
+
 static void end_wait(struct irc_request *request)
 {
     request->is_waiting = false;
     net_timer_set(&request->timer, NET_NEVER);
-    irc_run(request, request->then);
+    if (request->condition == is_drained && !request->client->is_closing) {
+        struct client_session *session = &request->client->session;
+        request->turn.run = run_turn;
+        (void)net_post_in_turn(session->loop, client_owner(session), &request->turn);
+    } else {
+        irc_run(request, request->then);
+    }
 }
 
 static void on_timer(struct net_timer *timer)
@@ -148,11 +165,6 @@ void irc_poll(struct irc_client *client)
         (client->is_closing || (request->condition != NULL && request->condition(request)))) {
         end_wait(request);
     }
-}
-
-static bool is_drained(const struct irc_request *request)
-{
-    return net_unsent(request->client->net) == 0;
 }
 
 void irc_wait_drained(struct irc_request *request, irc_step *then)

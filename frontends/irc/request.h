@@ -44,6 +44,7 @@ struct irc_request {
     irc_condition *condition;
     irc_step *then;
     irc_step *failed;
+    struct net_task turn; /* continues a long reply */
     struct net_timer timer;
     uint64_t awaited;          /* channels.c, deliver.c: a sequence */
     uint64_t settled_until_ns; /* marks.c, as is `stored` */

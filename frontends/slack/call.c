@@ -86,6 +86,16 @@ void slack_work(struct slack_call *call, slack_step *work, slack_step *next)
     errand_start(&call->errand, session->host->dispatch, session->loop, client_owner(session));
 }
 
+void slack_yield(struct slack_call *call, slack_step *next)
+{
+    struct client_session *session = call->session;
+    call->next = next;
+    call->errand = (struct errand){.done = on_worked};
+    budget_attribute(session->host->memory, &call->claim, client_owner(session),
+                     call->charged_bytes);
+    errand_yield(&call->errand, session->loop, client_owner(session));
+}
+
 bool slack_count_page(struct slack_call *call)
 {
     if (++call->page_count <= SLACK_PAGES_MAX) {

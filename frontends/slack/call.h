@@ -119,6 +119,8 @@ void slack_try(struct slack_call *call, enum dispatch_method_id method,
 /* Runs `work`, on the parser's thread if the call is_large, and then `next`. `work` may only read
  * the arguments and fill a state that exists already. */
 void slack_work(struct slack_call *call, slack_step *work, slack_step *next);
+/* Runs `next` in the caller's next turn on the loop. The exchange keeps its responses. */
+void slack_yield(struct slack_call *call, slack_step *next);
 /* Counts a page. False: it is one too many, so the call has failed, and is freed. */
 bool slack_count_page(struct slack_call *call);
 

@@ -19,7 +19,10 @@
 #define CHANNELS_MAX 32              /* further words after a "#" stay text */
 #define ITEM_BYTES 2048              /* the memory of a message's JSON, apart from its content */
 #define REACTION_BYTES 512
-#define LOOP_BYTES_MAX (128u << 10) /* of that memory; more is converted on the parser's thread */
+#define ITEM_COST_BYTES 128     /* a message without text costs as much time as so much markup */
+#define SLICE_BYTES (16u << 10) /* of markup, after which the parser's thread serves others */
+
+typedef void draft_step(struct exchange *exchange, struct slack_draft *draft);
 
 struct slack_drafts {
     struct exchange *exchange;
@@ -27,7 +30,7 @@ struct slack_drafts {
     struct budget_claim claim;
     size_t charged_bytes;
     struct errand errand;
-    exchange_step *work;
+    draft_step *work;
     exchange_step *next;
     bool lacks_memory;
     size_t at; /* the present step's position */
@@ -102,32 +105,52 @@ static bool has_response(struct exchange *exchange)
     return has_succeeded;
 }
 
-static void run_work(struct errand *errand)
+/* ---- texts, in slices ---- */
+
+static struct bytes text_of(const struct slack_draft *draft)
 {
-    const struct slack_drafts *drafts = CONTAINER_OF(errand, struct slack_drafts, errand);
-    drafts->work(drafts->exchange);
+    const ProtobufCBinaryData text = (draft->edit != NULL ? draft->edit : draft->message)->payload;
+    return (struct bytes){text.data, text.len};
 }
 
-static void on_worked(struct errand *errand)
+static void run_slice(struct errand *errand)
 {
-    const struct slack_drafts *drafts = CONTAINER_OF(errand, struct slack_drafts, errand);
-    drafts->next(drafts->exchange);
+    struct slack_drafts *drafts = CONTAINER_OF(errand, struct slack_drafts, errand);
+    for (size_t bytes = 0; bytes < SLICE_BYTES && drafts->at < drafts->count; drafts->at++) {
+        drafts->work(drafts->exchange, &drafts->items[drafts->at]);
+        bytes += ITEM_COST_BYTES + text_of(&drafts->items[drafts->at]).size;
+    }
 }
 
-/* `work` reads the texts, and makes no call. */
-static void work_on_texts(struct exchange *exchange, exchange_step *work, exchange_step *next)
+static void continue_work(struct errand *errand)
+{
+    const struct slack_drafts *drafts = CONTAINER_OF(errand, struct slack_drafts, errand);
+    struct client_session *session = drafts->exchange->session;
+    if (drafts->at == drafts->count) {
+        drafts->next(drafts->exchange);
+    } else if (*drafts->exchange->is_abandoned) {
+        exchange_end(drafts->exchange);
+    } else {
+        errand_start(errand, session->host->dispatch, session->loop, client_owner(session));
+    }
+}
+
+/* Runs `work`, which makes no call, for each draft: on the parser's thread unless all is short. */
+static void work_on_texts(struct exchange *exchange, draft_step *work, exchange_step *next)
 {
     struct slack_drafts *drafts = drafts_of(exchange);
-    struct client_session *session = exchange->session;
-    if (drafts->charged_bytes <= LOOP_BYTES_MAX) {
-        work(exchange);
-        next(exchange);
-        return;
+    size_t bytes = 0;
+    for (size_t i = 0; i < drafts->count; i++) {
+        bytes += ITEM_COST_BYTES + text_of(&drafts->items[i]).size;
     }
+    drafts->at = 0;
     drafts->work = work;
     drafts->next = next;
-    drafts->errand = (struct errand){.run = run_work, .done = on_worked};
-    errand_start(&drafts->errand, session->host->dispatch, session->loop, client_owner(session));
+    drafts->errand = (struct errand){.run = run_slice, .done = continue_work};
+    if (bytes < ERRAND_MARKUP_BYTES_MIN) {
+        run_slice(&drafts->errand);
+    }
+    continue_work(&drafts->errand);
 }
 
 /* ---- authors, and the end ---- */
@@ -143,26 +166,22 @@ static void end(struct exchange *exchange)
     (drafts_of(exchange)->lacks_memory ? end_without_memory : exchange_end)(exchange);
 }
 
-static void make_list(struct exchange *exchange)
+static void add_to_list(struct exchange *exchange, struct slack_draft *draft)
 {
     struct slack_messages *messages = exchange->owner;
     struct slack_drafts *drafts = messages->drafts;
     const Raftogram__V1__GetUsersResponse *found = exchange->response;
-    messages->list = json_array();
-    for (size_t i = 0; i < drafts->count; i++) {
-        struct slack_draft *draft = &drafts->items[i];
-        for (size_t k = 0; found != NULL && k < found->n_users && !draft->is_from_bot; k++) {
-            draft->is_from_bot =
-                found->users[k]->is_bot &&
-                strcmp(found->users[k]->user_id, transcript_writer(draft->message)) == 0;
-        }
-        json_t *object = slack_message_json(draft, drafts->channels, messages->base_url);
-        if (messages->as_of == 0 && json_object_get(object, "files") != NULL &&
-            json_object_get(object, "subtype") == NULL) {
-            object = slack_merge(object, json_pack("{ss}", "subtype", "file_share"));
-        }
-        drafts->lacks_memory |= json_array_append_new(messages->list, object) != 0;
+    for (size_t k = 0; found != NULL && k < found->n_users && !draft->is_from_bot; k++) {
+        draft->is_from_bot =
+            found->users[k]->is_bot &&
+            strcmp(found->users[k]->user_id, transcript_writer(draft->message)) == 0;
     }
+    json_t *object = slack_message_json(draft, drafts->channels, messages->base_url);
+    if (messages->as_of == 0 && json_object_get(object, "files") != NULL &&
+        json_object_get(object, "subtype") == NULL) {
+        object = slack_merge(object, json_pack("{ss}", "subtype", "file_share"));
+    }
+    drafts->lacks_memory |= json_array_append_new(messages->list, object) != 0;
 }
 
 static void on_authors(struct exchange *exchange)
@@ -172,7 +191,9 @@ static void on_authors(struct exchange *exchange)
     } else if (!has_response(exchange)) {
         return;
     }
-    work_on_texts(exchange, make_list, end);
+    struct slack_messages *messages = exchange->owner;
+    messages->list = json_array();
+    work_on_texts(exchange, add_to_list, end);
 }
 
 static void read_authors(struct exchange *exchange)
@@ -238,24 +259,36 @@ static bool note_channel(void *context, struct bytes id, struct buf *out)
     return false;
 }
 
-static void note_channels(struct exchange *exchange)
+static bool may_name_channel(const struct slack_draft *draft)
+{
+    const struct bytes text = text_of(draft);
+    return text.size > 0 && memchr(text.data, '#', text.size) != NULL;
+}
+
+static void note_channels(struct exchange *exchange, struct slack_draft *draft)
 {
     struct slack_drafts *drafts = drafts_of(exchange);
+    if (json_object_size(drafts->channels) >= CHANNELS_MAX || !may_name_channel(draft)) {
+        return;
+    }
     const struct plain_options options = {.append_channel = note_channel, .context = drafts};
     struct buf tokens = {0};
-    for (size_t i = 0; i < drafts->count && json_object_size(drafts->channels) < CHANNELS_MAX;
-         i++) {
-        const struct slack_draft *draft = &drafts->items[i];
-        const ProtobufCBinaryData text =
-            (draft->edit != NULL ? draft->edit : draft->message)->payload;
-        if (text.len > 0 && memchr(text.data, '#', text.len) != NULL) {
-            buf_cut(&tokens, 0);
-            plain_append_tokens((struct bytes){text.data, text.len}, &options, &tokens);
-        }
-    }
+    plain_append_tokens(text_of(draft), &options, &tokens);
     drafts->lacks_memory |= buf_failed(&tokens);
     buf_finish(&tokens);
     drafts->channel_at = json_object_iter(drafts->channels);
+}
+
+static void find_channels(struct exchange *exchange)
+{
+    const struct slack_drafts *drafts = drafts_of(exchange);
+    for (size_t i = 0; i < drafts->count; i++) {
+        if (may_name_channel(&drafts->items[i])) {
+            work_on_texts(exchange, note_channels, read_channel);
+            return;
+        }
+    }
+    read_authors(exchange);
 }
 
 /* ---- the roots of replies ---- */
@@ -312,7 +345,7 @@ static void read_roots(struct exchange *exchange)
             return;
         }
     }
-    work_on_texts(exchange, note_channels, read_channel);
+    find_channels(exchange);
 }
 
 static void begin_roots(struct exchange *exchange)

@@ -99,7 +99,7 @@ struct slack_call *slack_open_http(struct slack_service *service, struct client_
     served->body = http1_take_body(http, &served->arriving_bytes);
     served->request = (struct slack_request){
         .content_type = head->content_type, .query = head->query, .body = buf_bytes(&served->body)};
-    call->is_large = served->body.size >= ERRAND_TEXT_BYTES_MIN;
+    call->is_large = served->body.size + head->query.size >= ERRAND_MARKUP_BYTES_MIN;
     http1_defer(http, &served->responder, net_now_ns(session->loop) + LATE_NS);
     return call;
 }

@@ -4,6 +4,7 @@
 
 #include "../connect/connect.h"
 #include "base/errors.h"
+#include "common/errand.h"
 #include "convert.h"
 #include "raftogram/v1/hooks.pb-c.h"
 
@@ -328,7 +329,7 @@ static bool submit(const struct request *request, struct answer *answer)
     if (work->is_unread && filter->is_gathered && !work->is_large) {
         keep_post(work, request, &body.content);
     }
-    body.is_large = work->is_large && !work->is_unread;
+    body.is_large = body.content.size >= ERRAND_MARKUP_BYTES_MIN && !work->is_unread;
     body.owner = ~body.owner; /* whoever has a hook's URL must not hold up its creator */
     client_call_parse(&work->call, body);
     return true;

@@ -18,6 +18,7 @@
 
 struct conversation {
     struct slack_place place;
+    struct slack_content topic;
     bool is_member;
     slack_step *then;
     char *user_ids[INVITED_MAX];
@@ -28,6 +29,7 @@ struct conversation {
 static void finish_conversation(void *state)
 {
     slack_place_finish(&((struct conversation *)state)->place);
+    slack_content_finish(&((struct conversation *)state)->topic);
 }
 
 static const struct slack_state_kind kind = {sizeof(struct conversation), finish_conversation};
@@ -408,22 +410,32 @@ static void start_invite(struct slack_call *call)
 
 /* ---- setTopic, archive ---- */
 
-static void set_topic(struct slack_call *call)
+static void read_topic(struct slack_call *call)
 {
-    struct slack_content topic = {0};
+    struct slack_content *topic = &((struct conversation *)slack_state(call, &kind))->topic;
     json_t *message = json_pack("{sO}", "text", json_object_get(call->arguments, "topic"));
-    (void)slack_content_read(&topic, message);
+    (void)slack_content_read(topic, message);
+    topic->lacks_memory |= message == NULL;
+    json_decref(message);
+}
+
+static void on_topic(struct slack_call *call)
+{
+    struct slack_content *topic = &((struct conversation *)slack_state(call, &kind))->topic;
     Raftogram__V1__SetTopicRequest request = RAFTOGRAM__V1__SET_TOPIC_REQUEST__INIT;
     request.channel_id = channel_of(call)->channel_id;
-    request.topic = unconst(buf_text(&topic.text));
-    call->lacks_memory |= message == NULL || topic.lacks_memory || buf_failed(&topic.text);
+    request.topic = unconst(buf_text(&topic->text));
+    call->lacks_memory |= topic->lacks_memory || buf_failed(&topic->text);
     if (slack_count_characters(request.topic) > TOPIC_CHARACTERS_MAX) {
         slack_fail(call, "too_long", NULL);
     } else {
         slack_request(call, DISPATCH_SET_TOPIC, &request.base, end_with_changed);
     }
-    slack_content_finish(&topic);
-    json_decref(message);
+}
+
+static void set_topic(struct slack_call *call)
+{
+    slack_work(call, read_topic, on_topic);
 }
 
 static void start_set_topic(struct slack_call *call)

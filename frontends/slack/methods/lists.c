@@ -22,6 +22,7 @@ struct listing {
     bool is_joined_only;
     size_t limit;
     size_t size_bytes;
+    size_t at; /* in the page that is being converted */
     unsigned read_count;
     json_t *list;
     char user_id[LOOKUP_ID_BYTES_MAX + 1];
@@ -44,6 +45,7 @@ static void read_page(struct slack_call *call, bool is_joined_only, slack_step *
 {
     struct listing *listing = slack_state(call, &kind);
     Raftogram__V1__ListChannelsRequest list = RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__INIT;
+    listing->at = 0;
     list.after_channel_id = listing->after;
     list.prefix = unconst(listing->wants[0] ? "" : PRIVATE_PREFIX);
     list.limit = listing->read_count == 0 ? (uint32_t)listing->limit + 1 : LIMIT_MAX;
@@ -62,13 +64,21 @@ static void take_page(struct slack_call *call)
     const Raftogram__V1__ListChannelsResponse *page =
         listing->is_joined_only ? joined : call->exchange.kept;
     bool is_full = false;
+    /* Checked for each slice, since the caller's other lists grow in between. */
     const size_t count = page->n_channels < listing->limit ? page->n_channels : listing->limit;
-    if (!slack_has_room(call, count * SLACK_OBJECT_BYTES +
-                                  2 * protobuf_c_message_get_packed_size(&page->base))) {
+    const size_t left = count > listing->at ? count - listing->at : 0;
+    const size_t page_bytes =
+        listing->at == 0 ? protobuf_c_message_get_packed_size(&page->base) : 0;
+    if (!slack_has_room(call, left * SLACK_OBJECT_BYTES + 2 * page_bytes)) {
         return;
     }
-    for (size_t i = 0; i < page->n_channels; i++) {
-        const Raftogram__V1__Channel *channel = page->channels[i];
+    const size_t slice_end = listing->size_bytes + ERRAND_MARKUP_BYTES_MIN;
+    for (; listing->at < page->n_channels; listing->at++) {
+        if (listing->size_bytes >= slice_end) {
+            slack_yield(call, take_page);
+            return;
+        }
+        const Raftogram__V1__Channel *channel = page->channels[listing->at];
         if (is_wanted(call, listing, channel)) {
             is_full = json_array_size(listing->list) == listing->limit ||
                       listing->size_bytes > PAGE_BYTES_MAX;

@@ -97,7 +97,8 @@ static bool is_answer(const json_t *payload)
 }
 
 /* False: there is no memory for it. */
-static bool answer(struct socket *socket, const struct interaction *interaction, json_t *payload)
+static bool answer(struct socket *socket, const struct interaction *interaction, json_t *payload,
+                   size_t size_bytes)
 {
     json_t *arguments =
         json_is_object(payload) ? json_incref(payload) : json_pack("{s:O}", "text", payload);
@@ -108,6 +109,7 @@ static bool answer(struct socket *socket, const struct interaction *interaction,
         return false;
     }
     socket->answer_count++;
+    call->is_large = size_bytes >= ERRAND_MARKUP_BYTES_MIN;
     if (slack_set_arguments(call, arguments)) {
         slack_respond(call, &interaction->response);
     }
@@ -130,7 +132,7 @@ void acks_take(struct socket *socket, struct bytes text)
     json_t *payload = json_object_get(ack, "payload");
     struct interaction *interaction = find(socket, &key);
     const bool has_answer = slack_is_interaction(&key) && is_answer(payload);
-    if (!has_answer || (interaction != NULL && answer(socket, interaction, payload))) {
+    if (!has_answer || (interaction != NULL && answer(socket, interaction, payload, text.size))) {
         slack_stream_acknowledge(socket->stream, &key);
         forget(socket, interaction);
     }
