@@ -6,11 +6,15 @@
 
 #include "json/json.h"
 
+#include <string.h>
+
 #define LIMIT_DEFAULT 100
 #define PAGE_EVENTS_MAX 1000
 
 struct listing {
     bool is_json;
+    const char *actor_id; /* NULL: any, as the next */
+    const char *target;
     struct table table;
     struct buf elements; /* of the JSON array */
     struct buf page_token;
@@ -27,9 +31,18 @@ static void add_event(struct listing *listing, const Raftogram__V1__AdminEvent *
         table_add_text(&listing->table, accounts_format_time(event->unix_ms, time));
         table_add_text(&listing->table, event->actor_id[0] != '\0' ? event->actor_id : "(server)");
         table_add_text(&listing->table, event->method);
-        table_add_text(&listing->table, event->target[0] != '\0' ? event->target : "(private)");
+        const char *absent = strcmp(event->method, "CreateInvite") == 0 ? "-" : "(private)";
+        table_add_text(&listing->table, event->target[0] != '\0' ? event->target : absent);
+        table_add_text(
+            &listing->table,
+            event->change_case == RAFTOGRAM__V1__ADMIN_EVENT__CHANGE_DETAIL ? event->detail : "-");
     }
     listing->count++;
+}
+
+static bool matches(const char *filter, const char *value)
+{
+    return filter[0] == '\0' || strcmp(filter, value) == 0;
 }
 
 static int add_page(struct cluster *cluster, uint64_t limit, struct listing *listing)
@@ -37,6 +50,8 @@ static int add_page(struct cluster *cluster, uint64_t limit, struct listing *lis
     Raftogram__V1__ListAdminEventsRequest request = RAFTOGRAM__V1__LIST_ADMIN_EVENTS_REQUEST__INIT;
     request.limit = limit < PAGE_EVENTS_MAX ? (uint32_t)limit : PAGE_EVENTS_MAX;
     request.page_token = field_of_text(buf_text(&listing->page_token));
+    request.actor_id = field_of_text(listing->actor_id);
+    request.target = field_of_text(listing->target);
     const struct cluster_call call = {
         .kind = CALL_READ,
         .path = ACCOUNTS_PATH("ListAdminEvents"),
@@ -49,7 +64,11 @@ static int add_page(struct cluster *cluster, uint64_t limit, struct listing *lis
         return code;
     }
     for (size_t i = 0; i < page->n_events; i++) {
-        add_event(listing, page->events[i]);
+        /* A node of release 0.2.0 ignores the filters. */
+        if (matches(request.actor_id, page->events[i]->actor_id) &&
+            matches(request.target, page->events[i]->target)) {
+            add_event(listing, page->events[i]);
+        }
     }
     buf_reset(&listing->page_token);
     buf_append_text(&listing->page_token, page->next_page_token);
@@ -84,9 +103,11 @@ static int print(struct listing *listing)
 
 static int run_events(struct cluster *cluster, const struct arguments *arguments)
 {
-    static const char *const headers[] = {"TIME", "ACTOR", "METHOD", "TARGET"};
+    static const char *const headers[] = {"TIME", "ACTOR", "METHOD", "TARGET", "DETAIL"};
     struct listing listing = {.is_json = arguments->is_json,
-                              .table = {.headers = headers, .columns = 4}};
+                              .actor_id = arguments->actor,
+                              .target = arguments->target,
+                              .table = {.headers = headers, .columns = 5}};
     buf_append_text(&listing.page_token, field_of_text(arguments->page));
     uint64_t limit = arguments->limit != 0 ? arguments->limit : LIMIT_DEFAULT;
     limit = arguments->is_all ? UINT64_MAX : limit;
@@ -103,19 +124,21 @@ static int run_events(struct cluster *cluster, const struct arguments *arguments
 
 const struct verb verb_events = {
     .name = "events",
-    .synopsis = "[-limit N|-all] [-page P]",
+    .synopsis = "[-actor U] [-target ID] [-limit N|-all] [-page P]",
     .summary = "Shows who changed accounts and channels",
     .help =
-        "  -limit N  at most N, newest first (default 100)\n"
-        "  -all      all that the cluster keeps: 10,000 of admins, and 10,000 of members\n"
-        "  -page P   continues an earlier list, which has printed this token\n"
+        "  -actor U    only what this user did\n"
+        "  -target ID  only events about this account, group or channel\n"
+        "  -limit N    at most N, newest first (default 100)\n"
+        "  -all        all that the cluster keeps\n"
+        "  -page P     continues an earlier list, which has printed this token\n"
         "\n"
         "Only admins may. The id of a private channel shows only with conversations: [manage].\n"
         "\n"
         "Examples:\n"
         "  raftogramctl events\n"
-        "  raftogramctl events -all -o json | jq '.events[] | select(.target == \"general\")'\n",
-    .options = OPTION(LIMIT) | OPTION(ALL) | OPTION(PAGE),
+        "  raftogramctl events -all -target general\n",
+    .options = OPTION(LIMIT) | OPTION(ALL) | OPTION(PAGE) | OPTION(ACTOR) | OPTION(TARGET),
     .exclusive = {OPTION(LIMIT) | OPTION(ALL)},
     .run = run_events,
 };

@@ -98,6 +98,8 @@ struct arguments {
     const char *filter;          /* NULL: not given */
     uint64_t thread;             /* 0: not given */
     const char *page;            /* NULL: not given */
+    const char *actor;           /* NULL: not given */
+    const char *target;          /* NULL: not given */
     const char *files_dir;       /* a path, as given; NULL: not given */
     int64_t since_unix_ms;       /* these two: `options` says whether they are given */
     int64_t before_unix_ms;

@@ -99,6 +99,8 @@ enum flag_id {
     FLAG_MAIL,
     FLAG_BACKUP_KEY,
     FLAG_SKIP_DAMAGED,
+    FLAG_ACTOR,
+    FLAG_TARGET,
     FLAGS_COUNT,
 };
 /* An abbreviation that fits a flag before one of these never means a later one, so that new flags

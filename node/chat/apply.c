@@ -6,7 +6,7 @@
 #include "base/errors.h"
 #include "chat/accounts/apply_accounts.h"
 #include "chat/accounts/apply_addresses.h"
-#include "chat/admin_events/admin_event.h"
+#include "chat/admin_events/apply_events.h"
 #include "chat/apply_base.h"
 #include "chat/apply_record_access.h"
 #include "chat/attention/apply_attention.h"
@@ -31,7 +31,7 @@ static int prepare_event(struct chat *chat, const struct command *command,
         return 0;
     }
     struct record_access records = {.chat = chat, .now_ms = (uint64_t)command->timestamp_ms};
-    records_add_admin_event(&records, &event);
+    events_note_command(&records, command, event);
     return records_finish(&records);
 }
 

@@ -2,6 +2,7 @@
 #include "dispatch/awaited.h"
 
 #include "base/errors.h"
+#include "dispatch/access/events.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/login/account_status.h"
 
@@ -51,15 +52,17 @@ bool awaited_propose(struct dispatch *dispatch, const struct dispatch_call *call
                      struct buf *command, struct dispatch_status *status)
 {
     struct buf described = {0};
+    struct buf event = {0};
     struct command_guard guard;
     bool is_done = false;
     if (call != NULL && !buf_failed(command)) {
         access_describe(dispatch, &call->caller, call->method, &described);
+        events_describe_call(dispatch, call, buf_bytes(command), &event);
         if (account_status_make_guard(dispatch, call->caller.principal, &guard)) {
             command_set_guard(command, &guard);
         }
     }
-    if (buf_failed(command) || buf_failed(&described)) {
+    if (buf_failed(command) || buf_failed(&described) || buf_failed(&event)) {
         dispatch_status_of_error(ERR_NOMEM, status);
     } else {
         const struct node_request request = {.kind = NODE_REQUEST_COMMAND,
@@ -67,9 +70,11 @@ bool awaited_propose(struct dispatch *dispatch, const struct dispatch_call *call
                                              .may_repeat = true,
                                              .command = command->data,
                                              .command_size = (uint32_t)command->size,
+                                             .event = buf_bytes(&event),
                                              .caller = buf_bytes(&described)};
         is_done = ask(dispatch, request, status) && awaited_read(dispatch, status);
     }
     buf_finish(&described);
+    buf_finish(&event);
     return is_done;
 }

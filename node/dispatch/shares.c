@@ -80,7 +80,8 @@ static bool count_all(struct dispatch *dispatch, enum share_operation operation,
         if (page.count == 0) {
             return true;
         }
-        const struct share_change change = {operation, {page.ids, page.count * SHARE_ID_BYTES}};
+        const struct share_change change = {.operation = operation,
+                                            .ids = {page.ids, page.count * SHARE_ID_BYTES}};
         if (!shares_propose(dispatch, NULL, &change, status)) {
             return false;
         }

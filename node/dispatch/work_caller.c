@@ -54,23 +54,6 @@ bool work_confirm_caller(struct work *work)
     return true;
 }
 
-static void describe_event(struct work *work, struct buf *out)
-{
-    struct command command;
-    const struct bytes encoded = {work->request.command, work->request.command_size};
-    if (work->request.kind != NODE_REQUEST_COMMAND || command_decode(encoded, &command) != 0) {
-        return;
-    }
-    struct access_view view;
-    if (access_open_view(work->dispatch, &work->call->caller, AUTH_USERS, &view)) {
-        /* The call was admitted, so it has an actor even if the credential has just expired. */
-        events_describe(view.rules,
-                        view.principal != NULL ? view.principal : work->call->caller.principal,
-                        work->call->method, &command, out);
-    }
-    access_close_view(&view);
-}
-
 /* Names the caller for the leader, which is this node or one that the command is forwarded to.
  * False: the call has been ended. */
 static bool tell_leader(struct work *work, bool may_forward)
@@ -80,8 +63,10 @@ static bool tell_leader(struct work *work, bool may_forward)
         access_describe(work->dispatch, &work->call->caller, work->call->method, &work->caller);
     }
     const size_t caller_size = work->caller.size;
-    if (work->call->method->row->event != NULL) {
-        describe_event(work, &work->caller);
+    if (work->request.kind == NODE_REQUEST_COMMAND) {
+        events_describe_call(work->dispatch, work->call,
+                             (struct bytes){work->request.command, work->request.command_size},
+                             &work->caller);
     }
     if (buf_failed(&work->caller)) {
         work_finish_with_error(work, ERR_NOMEM);

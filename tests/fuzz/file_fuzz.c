@@ -60,7 +60,7 @@ static void encode_shares(struct command *command, struct bytes files, uint8_t d
     static const enum share_operation operations[] = {SHARE_BEGIN_RECOUNT, SHARE_COUNT_FILES,
                                                       SHARE_DELETE_FILES};
     struct buf value = {0};
-    struct share_change change = {PICK(operations, detail), files};
+    struct share_change change = {.operation = PICK(operations, detail), .ids = files};
     if (change.operation == SHARE_COUNT_FILES) {
         change.ids = (struct bytes){ids, sizeof(ids)};
     }

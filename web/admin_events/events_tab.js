@@ -6,7 +6,7 @@ import { icon, make } from '../lib/dom.js';
 import { wordsOf } from './event_words.js';
 import { CALL_OPTIONS, form } from '../lib/forms.js';
 import { nameElement } from '../people/names.js';
-import { PagedList, ROWS_PER_STEP } from '../lib/paged_list.js';
+import { filterChoice, PagedList, ROWS_PER_STEP } from '../lib/paged_list.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { timeText } from '../lib/times.js';
 
@@ -54,6 +54,13 @@ class ChannelNames {
   }
 }
 
+/** @param {AdminEvent} event */
+function channelIdOf(event) {
+  const { kind } = wordsOf(event);
+  if (kind === 'guest') return event.detail ?? '';
+  return kind === 'channel' ? event.target : '';
+}
+
 /**
  * @param {AdminEvent} event
  * @param {ChannelNames} channels
@@ -61,9 +68,11 @@ class ChannelNames {
 function rowOf(event, channels) {
   const { unixMs, actorId, target } = event;
   const { kind, before, after } = wordsOf(event);
-  const object = { person: () => nameElement(target), group: () => make('b', {}, `@${target}`), channel: () => channels.element(target), none: () => '' }[kind]();
+  const person = () => nameElement(target);
+  const place = kind === 'guest' ? [' ', channels.element(event.detail ?? '')] : [];
+  const object = { person, guest: person, group: () => make('b', {}, `@${target}`), channel: () => channels.element(target), self: () => '', none: () => '' }[kind]();
   return make('li', {}, make('div', { class: 'row-text' },
-    make('span', {}, actorId ? nameElement(actorId) : 'The server', ` ${before}${object ? ' ' : ''}`, object, after && ` ${after}`), ' ',
+    make('span', {}, actorId ? nameElement(actorId) : 'The server', ` ${before}${object ? ' ' : ''}`, object, after && ` ${after}`, ...place), ' ',
     make('small', {}, make('time', { datetime: new Date(Number(unixMs)).toISOString() }, timeText(unixMs)))));
 }
 
@@ -93,17 +102,22 @@ export function eventsTab(admin) {
   const { client } = admin;
   const channels = new ChannelNames(client);
   const upgrade = make('div', { id: 'events-upgrade', role: 'status' });
+  const side = filterChoice('event-side', ['Done to', 'Done by']);
   const list = new PagedList({
     id: 'event-list',
-    load: async (pageToken) => {
-      const { events, nextPageToken } = await client.call('ListAdminEvents', { pageToken, limit: ROWS_PER_STEP }, CALL_OPTIONS);
-      await channels.load(events.filter((event) => wordsOf(event).kind === 'channel').map(({ target }) => target));
-      if (!pageToken && events.length === 0) await explainUpgrade(admin, upgrade);
+    search: { label: 'Filter by the id of a person, group or channel', placeholder: 'Exact user, group or channel id' },
+    filter: side.element,
+    load: async (pageToken, text) => {
+      const field = side.read() === 'Done by' ? 'actorId' : 'target';
+      const id = text.replace(/^[@#]/, '');
+      const { events, nextPageToken } = await client.call('ListAdminEvents', { pageToken, limit: ROWS_PER_STEP, ...(id && { [field]: id }) }, CALL_OPTIONS);
+      await channels.load(events.map(channelIdOf));
+      if (!pageToken && !id && events.length === 0) await explainUpgrade(admin, upgrade);
       return { items: events, next: nextPageToken };
     },
     rowOf: (event) => rowOf(event, channels),
     noun: 'event',
-    emptyText: () => (admin.allows('status') ? 'No events yet.' : 'No events yet. After an upgrade of your servers, none are recorded until it is finalized.'),
+    emptyText: (text) => (text ? 'No events match this id.' : admin.allows('status') ? 'No events yet.' : 'No events yet. After an upgrade of your servers, none are recorded until it is finalized.'),
   });
   return [section('Events', 'Who has changed accounts, groups and channels, newest first.', upgrade, make('div', { class: 'token-list' }, list.element))];
 }

@@ -5,7 +5,7 @@
 #include "chat/accounts/account_email.h"
 #include "chat/accounts/apply_addresses.h"
 #include "chat/accounts/apply_identities.h"
-#include "chat/admin_events/admin_event.h"
+#include "chat/admin_events/apply_events.h"
 #include "chat/apply_record_access.h"
 #include "chat/attention/apply_attention.h"
 #include "chat/channels/conversation.h"
@@ -20,6 +20,7 @@
 /* One change in progress. */
 struct step {
     struct record_access records;
+    const struct command *command;
     const struct account_change *change;
     bool minds_leavers;
     bool is_imported;       /* the account is new */
@@ -107,6 +108,7 @@ static void create_account(struct step *step, struct bytes id, struct bytes role
         .guest_until_ms = step->guest_until_ms,
     };
     records_put_account(&step->records, NULL, &step->account);
+    events_note_new_account(&step->records, step->command, &step->account);
     attention_note_account(&step->records, id, (flags & (ACCOUNT_IS_BOT | ACCOUNT_IS_GUEST)) == 0);
     records_restrict(&step->records, id);
     end_invites(step, id);
@@ -939,6 +941,7 @@ int apply_account(struct chat *chat, uint64_t index, const struct command *comma
     }
     struct step step = {
         .records = {.chat = chat, .index = index, .now_ms = (uint64_t)command->timestamp_ms},
+        .command = command,
         .change = &change,
         .minds_leavers = command->minds_leavers || change.is_extended,
     };

@@ -2,6 +2,7 @@
 #include "chat/accounts/share_queries.h"
 
 #include "base/errors.h"
+#include "chat/chat_internal.h"
 #include "chat/files/file.h"
 #include "chat/hooks/hook.h"
 #include "chat/records/record_queries.h"
@@ -82,4 +83,9 @@ int chat_list_file_holders(struct chat *chat, struct buf *out)
         rc = chat_walk_records(chat, &walk.after, prefix, HOLDERS_STEP, add_holder, &walk);
     } while (rc == 0 && out->size > size_before);
     return rc;
+}
+
+bool chat_may_name_holder(const struct chat *chat)
+{
+    return atomic_load(&chat->command_format) >= COMMAND_RESTRICTIONS_FORMAT;
 }

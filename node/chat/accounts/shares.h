@@ -50,6 +50,7 @@ enum share_operation {
 struct share_change {
     uint64_t operation;
     struct bytes ids;
+    struct bytes user_id; /* format 12: in the first step of a deletion, for its admin event */
 };
 void share_change_encode(const struct share_change *change, struct buf *out);
 /* Errors: ERR_CORRUPT. */

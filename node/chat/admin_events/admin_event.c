@@ -14,6 +14,7 @@ static const struct record_field fields[] = {
     RECORD_NUMBER(admin_event, list),
     RECORD_NUMBER(admin_event, may_repeat),
     RECORD_NUMBER(admin_event, is_indirect),
+    RECORD_NUMBER(admin_event, is_conditional), /* absent if 0, as in format 11 */
 };
 
 static_assert(ACCOUNT_SUBJECT_BYTES_MAX + ADMIN_EVENT_METHOD_BYTES_MAX + COMMAND_ID_BYTES_MAX +
@@ -23,37 +24,21 @@ static_assert(ACCOUNT_SUBJECT_BYTES_MAX + ADMIN_EVENT_METHOD_BYTES_MAX + COMMAND
 
 void admin_event_encode(const struct admin_event *event, struct buf *out)
 {
-    record_encode(fields, RECORD_COUNT(fields), event, out);
+    record_encode(fields, RECORD_COUNT(fields) - (event->is_conditional ? 0 : 1), event, out);
 }
 
 int admin_event_decode(struct bytes data, struct admin_event *out)
 {
     struct admin_event event = {0};
-    if (record_decode(fields, RECORD_COUNT(fields), data, &event) != 0 || event.method.size == 0 ||
-        event.is_of_channel > 1 || event.list >= EVENT_LISTS || event.may_repeat > 1 ||
-        event.is_indirect > 1 || !bytes_is_utf8(event.actor_id) || !bytes_is_utf8(event.method) ||
+    const bool is_whole = record_decode(fields, RECORD_COUNT(fields) - 1, data, &event) == 0 ||
+                          (record_decode(fields, RECORD_COUNT(fields), data, &event) == 0 &&
+                           event.is_conditional == 1);
+    if (!is_whole || event.method.size == 0 || event.is_of_channel > 1 ||
+        event.list > EVENTS_OF_ADMINS || event.may_repeat > 1 || event.is_indirect > 1 ||
+        !bytes_is_utf8(event.actor_id) || !bytes_is_utf8(event.method) ||
         !bytes_is_utf8(event.target)) {
         return ERR_CORRUPT;
     }
     *out = event;
     return 0;
-}
-
-void admin_event_attach(const struct admin_event *event, struct buf *command)
-{
-    struct command decoded;
-    if (buf_failed(command) || command_decode(buf_bytes(command), &decoded) != 0) {
-        command->failed = true;
-        return;
-    }
-    struct buf option = {0};
-    struct buf whole = {0};
-    admin_event_encode(event, &option);
-    decoded.event = buf_bytes(&option);
-    command_encode(&decoded, &whole);
-    buf_reset(command);
-    buf_append(command, whole.data, whole.size);
-    command->failed |= buf_failed(&option) || buf_failed(&whole);
-    buf_finish(&option);
-    buf_finish(&whole);
 }

@@ -6,12 +6,26 @@
 #include "chat/command.h"
 #include "chat/records/record.h"
 
-#define ADMIN_EVENTS_MAX 10000  /* of each list */
+#define ADMIN_EVENTS_MAX 10000  /* of each list but EVENTS_OF_PEOPLE */
 #define ADMIN_EVENTS_SHARE 1000 /* of a full list of members; who holds more loses theirs first */
 #define ADMIN_EVENT_METHOD_BYTES_MAX 64
 
-/* What members can cause has its own list, so that they cannot push out the events of admins. */
-enum admin_event_list { EVENTS_OF_MEMBERS, EVENTS_OF_ADMINS, EVENT_LISTS };
+#define ADMIN_EVENT_DETAIL_BYTES_MAX (ACCOUNT_ROLES_BYTES_MAX + 32)
+/* Of one person and method in EVENTS_OF_PEOPLE: the first stay for at least a year, and beyond them
+ * the latest are kept. */
+#define ADMIN_EVENTS_FIRST_MAX 1000
+#define ADMIN_EVENTS_FIRST_MS (365ull * 24 * 60 * 60 * 1000)
+#define ADMIN_EVENTS_LATEST_MAX 200
+
+/* An event evicts only from its own list. A command names one of the first two, by its caller. From
+ * format 12 on, apply moves some events to the others. */
+enum admin_event_list {
+    EVENTS_OF_MEMBERS,
+    EVENTS_OF_ADMINS,
+    EVENTS_OF_PEOPLE, /* new accounts, and what others than admins do to accounts */
+    EVENTS_OF_ADMINS_IN_CHANNELS,
+    EVENT_LISTS
+};
 
 struct admin_event {
     struct bytes actor_id; /* empty: the server */
@@ -24,10 +38,17 @@ struct admin_event {
     uint64_t may_repeat;
     /* The server acts for actor_id. The event counts toward their share, but names no actor. */
     uint64_t is_indirect;
+    /* Format 12: it only names the call. Apply decides whether that is an event, and about what. */
+    uint64_t is_conditional;
+    /* Only in apply: */
+    uint64_t position; /* among the events of one command, which all go to one list */
     /* Only in a record: */
-    struct bytes holder; /* among those of members: the subject key of whose share it is in */
+    struct bytes detail;     /* fixed words, numbers and names of roles; never a person's text */
+    struct bytes channel_id; /* that a guest has gained or lost */
+    uint64_t is_permanent;   /* it is in no share, and is never evicted */
+    struct bytes holder;     /* the key of the share that it is in, if any */
     uint64_t unix_ms;
-    uint64_t order; /* among the events of both lists */
+    uint64_t order; /* among the events of all lists */
 };
 /* Each list numbers its events from 1. */
 RECORD_TYPE(admin_event_record, struct admin_event, uint64_t list, uint64_t sequence);
@@ -47,8 +68,15 @@ static inline bool admin_event_of_channel(struct admin_event *event, struct byte
     return true;
 }
 
+/* Leaves the event to apply (apply_events.h). Returns true, as above. */
+static inline bool admin_event_defer(struct admin_event *event)
+{
+    event->is_conditional = 1;
+    return true;
+}
+
 struct record_access;
-/* For apply: stores the event, and makes room in a full list. At most once per command. */
+/* For apply: stores the event, and makes room in a full list. */
 void records_add_admin_event(struct record_access *records, const struct admin_event *event);
 
 struct chat;
@@ -60,9 +88,9 @@ void apply_withdraw_admin_event(struct chat *chat, const struct command *command
 struct admin_event_cursor {
     uint64_t before[EVENT_LISTS];
 };
-/* Calls `each` for up to `limit` events of both lists, newest first, and advances the cursor. The
- * views are valid during the call. A result other than 0 ends the walk, and is returned. Any
- * thread. Errors: ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
+/* Calls `each` for up to `limit` events of all lists, newest first, and advances the cursor. The
+ * views are valid during the call. A result other than 0 ends the walk before that event, and is
+ * returned. Any thread. Errors: ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
 typedef int (*chat_admin_event_fn)(void *context, const struct admin_event *event);
 int chat_walk_admin_events(struct chat *chat, struct admin_event_cursor *cursor, size_t limit,
                            chat_admin_event_fn each, void *context, bool *has_more);

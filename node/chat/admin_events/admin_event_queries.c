@@ -1,4 +1,4 @@
-/* Merges the two lists of admin events. */
+/* Merges the lists of admin events. */
 #include "base/errors.h"
 #include "chat/admin_events/admin_event.h"
 #include "chat/records/record_queries.h"
@@ -27,7 +27,7 @@ static int advance(struct chat *chat, uint64_t list, struct head *head)
     return RECORD_DECODE(admin_event_record, buf_bytes(&head->memory), &head->event);
 }
 
-/* Returns EVENT_LISTS if both have ended. */
+/* Returns EVENT_LISTS if all have ended. */
 static size_t pick_newest(const struct head heads[EVENT_LISTS])
 {
     size_t newest = EVENT_LISTS;
@@ -55,9 +55,11 @@ int chat_walk_admin_events(struct chat *chat, struct admin_event_cursor *cursor,
     }
     for (size_t count = 0; rc == 0 && count < limit && pick_newest(heads) < EVENT_LISTS; count++) {
         const size_t list = pick_newest(heads);
-        cursor->before[list] = heads[list].sequence;
         rc = each(context, &heads[list].event);
-        rc = rc == 0 ? advance(chat, list, &heads[list]) : rc;
+        if (rc == 0) {
+            cursor->before[list] = heads[list].sequence;
+            rc = advance(chat, list, &heads[list]);
+        }
     }
     *has_more = pick_newest(heads) < EVENT_LISTS;
     for (size_t list = 0; list < EVENT_LISTS; list++) {

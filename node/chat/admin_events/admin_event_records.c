@@ -13,6 +13,10 @@ static const struct record_field fields[] = {
     RECORD_NUMBER(admin_event, is_of_channel),
     RECORD_NUMBER(admin_event, order),
     RECORD_INTERNAL(admin_event, holder, ACCOUNT_KEY_BYTES),
+    /* Since format 12: */
+    RECORD_FIELD(admin_event, detail, ADMIN_EVENT_DETAIL_BYTES_MAX, MEANS_TEXT),
+    RECORD_FIELD(admin_event, channel_id, COMMAND_ID_BYTES_MAX, MEANS_TEXT),
+    RECORD_INTERNAL(admin_event, is_permanent, 0),
 };
 
 static bool is_event(const void *value)
@@ -24,27 +28,35 @@ const struct record_type admin_event_record = {
     .name = "admin event",
     .format = 11,
     .key = {KEY_TAG("Ye"), KEY_NUMBER("list", 1), KEY_NEWEST_SEQUENCE},
-    .value = {VALUE_STRUCT(admin_event, fields), .is_valid = is_event},
+    .value = {VALUE_STRUCT(admin_event, fields), .optional_count = 3, .is_valid = is_event},
     .on_export = EXPORTED,
     .if_lost = "left out",
-    .on_erasure = POLICY_KEPT("it holds only ids, and shows who erased the account"),
+    .on_erasure = POLICY_KEPT("it holds only ids and roles, and shows who erased the account"),
     .on_channel_deletion = POLICY_KEPT("it shows who deleted the channel"),
     .on_restore = RESTORE_KEEPS,
 };
 
-static void derive_index(struct checker *checker)
+static void index_list(struct checker *checker, uint64_t list)
 {
-    const uint64_t list = EVENTS_OF_MEMBERS;
     CHECKER_EACH (checker, record, admin_event_record, list) {
         const uint64_t sequence = record->parts.sequence;
         struct admin_event event;
         CHECKER_DECODE(admin_event_record, record, &event);
-        checker_expect(checker, RECORD_KEY(event_index_record, EVENTS_ALL, sequence), CHECKER_MARK);
+        if (list == EVENTS_OF_MEMBERS && !event.is_permanent) {
+            checker_expect(checker, RECORD_KEY(event_index_record, EVENTS_ALL, sequence),
+                           CHECKER_MARK);
+        }
         if (event.holder.size > 0) {
             checker_expect(checker, RECORD_KEY(event_index_record, event.holder.data, sequence),
                            CHECKER_MARK);
         }
     }
+}
+
+static void derive_index(struct checker *checker)
+{
+    index_list(checker, EVENTS_OF_MEMBERS);
+    index_list(checker, EVENTS_OF_PEOPLE);
 }
 
 const struct record_type event_index_record = {

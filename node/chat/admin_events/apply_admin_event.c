@@ -1,5 +1,6 @@
 /* Appends an event to its list. A list's first record is its newest, so it needs no counter. */
 #include "base/errors.h"
+#include "chat/admin_events/apply_events.h"
 #include "chat/admin_events/event_shares.h"
 #include "chat/apply_record_access.h"
 
@@ -26,27 +27,44 @@ static bool is_same(const struct admin_event *event, struct bytes stored)
            bytes_equal(event->method, other.method) && bytes_equal(event->target, other.target);
 }
 
+static uint64_t choose_list(const struct record_access *records, const struct admin_event *event)
+{
+    if (!events_have_details(records)) {
+        return event->list;
+    }
+    const bool is_by_admin = event->list == EVENTS_OF_ADMINS && event->actor_id.size > 0;
+    if (event->is_of_channel) {
+        return is_by_admin ? EVENTS_OF_ADMINS_IN_CHANNELS : EVENTS_OF_MEMBERS;
+    }
+    return is_by_admin && !event->is_permanent ? EVENTS_OF_ADMINS : EVENTS_OF_PEOPLE;
+}
+
 void records_add_admin_event(struct record_access *records, const struct admin_event *event)
 {
     struct bytes newest = {0};
-    const uint64_t sequence = find_newest(records, event->list, &newest) + 1;
+    const uint64_t list = choose_list(records, event);
+    const uint64_t sequence = find_newest(records, list, &newest) + 1 + event->position;
     if (event->may_repeat && is_same(event, newest)) {
         return;
     }
     struct admin_event stored = *event;
-    const uint64_t other = event->list == EVENTS_OF_ADMINS ? EVENTS_OF_MEMBERS : EVENTS_OF_ADMINS;
     stored.unix_ms = records->now_ms;
-    stored.order = sequence + find_newest(records, other, NULL);
+    stored.order = sequence;
+    for (uint64_t other = 0; other < EVENT_LISTS; other++) {
+        stored.order += other != list ? find_newest(records, other, NULL) : 0;
+    }
     stored.actor_id = event->is_indirect ? (struct bytes){0} : event->actor_id;
     uint8_t holder[ACCOUNT_KEY_BYTES];
-    if (event->list == EVENTS_OF_MEMBERS) {
+    if (list == EVENTS_OF_MEMBERS) {
         account_subject_key(event->actor_id, holder);
         stored.holder = (struct bytes){holder, sizeof(holder)};
         records_share_admin_event(records, holder, sequence);
-    } else if (sequence > ADMIN_EVENTS_MAX) {
-        records_put(records,
-                    RECORD_KEY(admin_event_record, event->list, sequence - ADMIN_EVENTS_MAX),
+    } else if (list == EVENTS_OF_PEOPLE && !event->is_permanent) {
+        stored.holder = (struct bytes){holder, sizeof(holder)};
+        records_share_personal_event(records, event, sequence, holder);
+    } else if (list != EVENTS_OF_PEOPLE && sequence > ADMIN_EVENTS_MAX) {
+        records_put(records, RECORD_KEY(admin_event_record, list, sequence - ADMIN_EVENTS_MAX),
                     (struct bytes){0});
     }
-    RECORDS_PUT(records, &stored, admin_event_record, event->list, sequence);
+    RECORDS_PUT(records, &stored, admin_event_record, list, sequence);
 }

@@ -1,4 +1,6 @@
-/* Decides which event leaves the members' list when that is full. */
+/* Decides which event leaves a full list or share. */
+#include "base/errors.h"
+#include "chat/admin_events/apply_events.h"
 #include "chat/admin_events/event_shares.h"
 #include "chat/apply_record_access.h"
 
@@ -69,17 +71,75 @@ void records_share_admin_event(struct record_access *records,
 {
     const struct event_share all = share_of(records, EVENTS_ALL);
     if (all.count >= ADMIN_EVENTS_MAX) {
-        const struct admin_event *none = NULL;
         const uint64_t list = EVENTS_OF_MEMBERS;
         const uint64_t chosen = choose(records, holder, all.oldest);
         struct admin_event event = {0};
-        if (RECORDS_FIND(records, &event, admin_event_record, list, chosen) &&
-            event.holder.size > 0) {
+        const bool is_found = RECORDS_FIND(records, &event, admin_event_record, list, chosen);
+        if (event.holder.size > 0) {
             take(records, event.holder.data, chosen);
         }
         take(records, EVENTS_ALL, chosen);
-        RECORDS_PUT(records, none, admin_event_record, list, chosen);
+        /* One about an account is from before format 12, so their number no longer grows. */
+        event.is_permanent = is_found && !event.is_of_channel && events_have_details(records);
+        event.holder = (struct bytes){0};
+        RECORDS_PUT(records, event.is_permanent ? &event : NULL, admin_event_record, list, chosen);
     }
     add(records, holder, sequence);
     add(records, EVENTS_ALL, sequence);
+}
+
+/* ---- EVENTS_OF_PEOPLE ---- */
+
+/* No subject has a 0 byte, so this is nobody's key among the members. */
+static struct event_share find_share(struct record_access *records, const struct admin_event *event,
+                                     const char *part, uint8_t holder[ACCOUNT_KEY_BYTES])
+{
+    struct buf name = {0};
+    account_list_add(&name, event->actor_id.size > 0 ? event->actor_id : event->target);
+    account_list_add(&name, event->method);
+    buf_append_text(&name, part);
+    records_fail(records, buf_failed(&name) ? ERR_NOMEM : 0);
+    account_subject_key(buf_bytes(&name), holder);
+    buf_finish(&name);
+    return share_of(records, holder);
+}
+
+/* The running command has added the events from `first` to before `end`. No seek finds those. */
+static void evict_oldest(struct record_access *records, const uint8_t *holder, uint64_t first,
+                         uint64_t end)
+{
+    const uint64_t list = EVENTS_OF_PEOPLE;
+    const uint64_t oldest = share_of(records, holder).oldest;
+    take(records, holder, oldest);
+    records_put(records, RECORD_KEY(admin_event_record, list, oldest), (struct bytes){0});
+    struct event_share share = share_of(records, holder);
+    for (uint64_t next = oldest < first ? first : oldest + 1; share.oldest == oldest && next < end;
+         next++) {
+        if (records_get(records, RECORD_KEY(event_index_record, holder, next)).size > 0) {
+            share.oldest = next;
+            RECORDS_PUT(records, &share, event_share_record, holder);
+        }
+    }
+}
+
+static bool has_expired(struct record_access *records, uint64_t sequence)
+{
+    const uint64_t list = EVENTS_OF_PEOPLE;
+    struct admin_event event;
+    RECORDS_GET(records, &event, admin_event_record, list, sequence);
+    return records_is_expired(records, event.unix_ms + ADMIN_EVENTS_FIRST_MS);
+}
+
+void records_share_personal_event(struct record_access *records, const struct admin_event *event,
+                                  uint64_t sequence, uint8_t holder[ACCOUNT_KEY_BYTES])
+{
+    const struct event_share first = find_share(records, event, "first", holder);
+    bool is_full = first.count >= ADMIN_EVENTS_FIRST_MAX;
+    if (is_full && !has_expired(records, first.oldest)) {
+        is_full = find_share(records, event, "latest", holder).count >= ADMIN_EVENTS_LATEST_MAX;
+    }
+    if (is_full) {
+        evict_oldest(records, holder, sequence - event->position, sequence);
+    }
+    add(records, holder, sequence);
 }

@@ -1,10 +1,11 @@
-/* Who holds how much of the members' list of admin events. All of it derives from the events. */
+/* Who holds how much of EVENTS_OF_MEMBERS and EVENTS_OF_PEOPLE. All of it derives from the events.
+ */
 #ifndef RAFTOGRAM_CHAT_EVENT_SHARES_H
 #define RAFTOGRAM_CHAT_EVENT_SHARES_H
 
 #include "chat/admin_events/admin_event.h"
 
-/* The holder of the whole list. */
+/* The holder of all of EVENTS_OF_MEMBERS. */
 #define EVENTS_ALL ((const uint8_t[ACCOUNT_KEY_BYTES]){0})
 
 struct event_share {
@@ -21,5 +22,8 @@ struct record_access;
 /* For apply: counts a new event of the members' list. If that is full, it first removes another. */
 void records_share_admin_event(struct record_access *records,
                                const uint8_t holder[ACCOUNT_KEY_BYTES], uint64_t sequence);
+/* The same for EVENTS_OF_PEOPLE. Sets `holder` to the share that has taken the event. */
+void records_share_personal_event(struct record_access *records, const struct admin_event *event,
+                                  uint64_t sequence, uint8_t holder[ACCOUNT_KEY_BYTES]);
 
 #endif

@@ -145,6 +145,8 @@ static enum command_outcome decide(const struct step *step, struct command_resul
         return COMMAND_OK;
     case ATTENTION_LEAVE:
         joins_leave(&step->at, &step->reader, step->is_migrating);
+        guests_note_event(&step->at, step->command, step->command->author_id, false,
+                          &(uint64_t){0});
         guests_revoke(&step->at, step->command->author_id);
         return COMMAND_OK;
     case ATTENTION_SET_SETTINGS:

@@ -39,10 +39,12 @@ static enum command_outcome add(const struct attended *at, const struct command 
     const bool needs_accounts = (change->options & JOINS_OF_ACCOUNTS) != 0;
     const bool is_migrating = joins_is_migrating(at->records, command);
     struct bytes list = change->user_ids;
+    uint64_t event_count = 0;
     for (struct bytes id; account_list_next(&list, &id);) {
         if (needs_accounts && !may_join(at->records, command, id)) {
             return COMMAND_USER_NOT_FOUND;
         }
+        guests_note_event(at, command, id, true, &event_count);
         const enum command_outcome outcome = admit_guest(at, access, id);
         if (outcome != COMMAND_OK) {
             return outcome;
@@ -73,6 +75,7 @@ static enum command_outcome decide(const struct attended *at, const struct comma
     const struct bytes id = {change->user_ids.data, change->user_ids.size - 1};
     const struct reader_key reader = reader_key_of(id);
     joins_leave(at, &reader, joins_is_migrating(at->records, command));
+    guests_note_event(at, command, id, false, &(uint64_t){0});
     guests_revoke(at, id);
     return COMMAND_OK;
 }

@@ -3,7 +3,7 @@
 
 #include "base/check.h"
 #include "base/errors.h"
-#include "chat/admin_events/admin_event.h"
+#include "chat/admin_events/apply_events.h"
 #include "chat/apply_base.h"
 #include "chat/attention/apply_attention.h"
 #include "chat/channels/apply_member_list.h"
@@ -280,7 +280,10 @@ int apply_update_channel(struct chat *chat, const struct command *command,
         apply_note_time(&state, now_ms);
         state.retention = command->retention;
         channel->pins++;
-        rc = apply_trim(chat, channel, &state, now_ms);
+        rc = events_note_retention(chat, command, &channel->state.retention);
+        if (rc == 0) {
+            rc = apply_trim(chat, channel, &state, now_ms);
+        }
         channel->pins--;
     }
     struct buf *conversation = &chat->applier.result;

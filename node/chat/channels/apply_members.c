@@ -3,6 +3,7 @@
 #include "chat/channels/apply_members.h"
 
 #include "base/errors.h"
+#include "chat/admin_events/apply_events.h"
 #include "chat/apps/apply_extras.h"
 #include "chat/attention/additions.h"
 #include "chat/attention/apply_attention.h"
@@ -269,10 +270,15 @@ static int append_notices(struct chat *chat, const struct step *step)
     return 0;
 }
 
-/* Stores the conversation, and keeps it for the result. */
+/* Stores the conversation and the events about its guests, and keeps it for the result. */
 static int store(struct chat *chat, struct step *step)
 {
     struct buf *result = &chat->applier.result;
+    uint64_t event_count = 0;
+    for (size_t i = 0; i < step->entry_count; i++) {
+        events_note_membership(&step->members.records, step->command, step->members.stored_id,
+                               step->entries[i].member.subject, &event_count);
+    }
     members_store(&step->members);
     buf_reset(result);
     RECORD_ENCODE(conversation_record, &step->members.conversation, result);

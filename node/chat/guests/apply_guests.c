@@ -2,6 +2,7 @@
 #include "chat/guests/apply_guests.h"
 
 #include "base/errors.h"
+#include "chat/admin_events/apply_events.h"
 
 static const struct bytes none = {0};
 
@@ -105,6 +106,14 @@ void guests_revoke(const struct attended *at, struct bytes user_id)
 {
     if (attention_has_upkeep(at->records) && change_channel(at, user_id, false)) {
         attention_order_sweep(at->records, user_id);
+    }
+}
+
+void guests_note_event(const struct attended *at, const struct command *command,
+                       struct bytes user_id, bool is_added, uint64_t *count)
+{
+    if (command->event.size > 0 && is_member(at->records, at->life, user_id) != is_added) {
+        events_note_membership(at->records, command, at->stored_id, user_id, count);
     }
 }
 

@@ -12,6 +12,10 @@
 enum command_outcome guests_grant(const struct attended *at, struct bytes user_id);
 /* For anybody who leaves or is removed. */
 void guests_revoke(const struct attended *at, struct bytes user_id);
+/* Before one of these two: records its admin event, if it will change anything. `count` begins at 0
+ * for each command. */
+void guests_note_event(const struct attended *at, const struct command *command,
+                       struct bytes user_id, bool is_added, uint64_t *count);
 
 /* ---- private channels. The caller stores `conversation` ---- */
 

@@ -1,6 +1,7 @@
 /* Gives a source its channel, and adds what is missing there. It prepares the records first and
  * changes the channel last, so that an error leaves nothing behind. */
 #include "base/errors.h"
+#include "chat/admin_events/apply_events.h"
 #include "chat/attention/apply_shared.h"
 #include "chat/channels/apply_channels.h"
 #include "chat/channels/apply_member_list.h"
@@ -13,6 +14,7 @@
 #include <string.h>
 
 struct step {
+    uint64_t event_count;
     struct import_view view; /* first: its functions find the step by it */
     struct member_list members;
     const struct command *command;
@@ -63,6 +65,21 @@ static uint64_t flags_of(struct step *step, struct bytes id)
                                                                      : ACCOUNT_IS_ERASED;
 }
 
+/* A refusal does not fail the command, so the event waits for the outcome. */
+static enum command_outcome admit_guest(struct step *step, const struct attended *at,
+                                        struct bytes id)
+{
+    uint8_t subject[ACCOUNT_KEY_BYTES];
+    account_subject_key(id, subject);
+    const bool is_new =
+        records_get(at->records, RECORD_KEY(guest_member_record, at->life, subject)).size == 0;
+    const enum command_outcome outcome = guests_grant(at, id);
+    if (is_new && outcome == COMMAND_OK) {
+        events_note_membership(at->records, step->command, at->stored_id, id, &step->event_count);
+    }
+    return outcome;
+}
+
 /* Unlike JoinChannel, this leaves the reader's mark alone. */
 static void join_public(struct step *step)
 {
@@ -77,7 +94,7 @@ static void join_public(struct step *step)
         /* One who had no role when they became a guest has joined already, and has no access. */
         const bool needs_access = settings.state != JOIN_ENDED && (flags & ACCOUNT_IS_GUEST) != 0;
         if ((flags & ACCOUNT_IS_ERASED) != 0 ||
-            (needs_access && guests_grant(&at, id) != COMMAND_OK)) {
+            (needs_access && admit_guest(step, &at, id) != COMMAND_OK)) {
             step->refused_count++;
         } else if (settings.state == JOIN_NEVER) {
             settings.state = JOIN_CURRENT;
@@ -118,6 +135,10 @@ static void list_newcomer(struct step *step, struct bytes id)
             return;
         }
         step->entries[step->entry_count++] = entry;
+        if (!entry.member.is_direct) {
+            events_note_membership(&members->records, step->command, members->stored_id, id,
+                                   &step->event_count);
+        }
     }
     records_put(&members->records, listed, bytes_of_text("1"));
 }

@@ -34,3 +34,20 @@ void events_describe(const struct auth_rules *rules, const struct principal *cal
         admin_event_encode(&event, out);
     }
 }
+
+void events_describe_call(struct dispatch *dispatch, const struct dispatch_call *call,
+                          struct bytes encoded, struct buf *out)
+{
+    struct command command;
+    if (call->method->row->event == NULL || command_decode(encoded, &command) != 0) {
+        return;
+    }
+    struct access_view view;
+    if (access_open_view(dispatch, &call->caller, AUTH_USERS, &view)) {
+        /* The call was admitted, so it has an actor even if the credential has just expired. */
+        events_describe(view.rules,
+                        view.principal != NULL ? view.principal : call->caller.principal,
+                        call->method, &command, out);
+    }
+    access_close_view(&view);
+}

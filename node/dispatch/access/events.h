@@ -13,5 +13,8 @@ struct principal;
 void events_describe(const struct auth_rules *rules, const struct principal *caller,
                      const struct dispatch_method *method, const struct command *command,
                      struct buf *out);
+/* The same for the command of a call that this node has admitted. */
+void events_describe_call(struct dispatch *dispatch, const struct dispatch_call *call,
+                          struct bytes encoded, struct buf *out);
 
 #endif

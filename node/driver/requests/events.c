@@ -2,6 +2,7 @@
  * but in a new one it may be the first use of that format. */
 #include "driver/requests/events.h"
 
+#include "chat/admin_events/admin_event.h"
 #include "driver/node_internal.h"
 
 static bool set_event(struct node *node, struct node_request *request, struct bytes event)
@@ -18,6 +19,11 @@ static bool set_event(struct node *node, struct node_request *request, struct by
 
 bool node_add_event(struct node *node, struct node_request *request)
 {
+    struct admin_event event;
+    if (node_used_format(node) < COMMAND_RESTRICTIONS_FORMAT &&
+        admin_event_decode(request->event, &event) == 0 && event.is_conditional) {
+        return node_remove_event(node, request); /* release 0.2.0 would refuse the command */
+    }
     if (node_may_use_team_format(node)) {
         return set_event(node, request, request->event);
     }

@@ -365,5 +365,5 @@ bool accounts_find_event(const struct command *command, enum account_operation o
         return false;
     }
     out->target = change.user_id;
-    return change.user_id.size > 0;
+    return change.user_id.size > 0 || admin_event_defer(out);
 }

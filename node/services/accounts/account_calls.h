@@ -85,8 +85,8 @@ bool accounts_take_invited_channels(struct account_work *task,
 /* Encodes the change as the request's command. */
 bool accounts_encode(struct account_work *task);
 
-/* For a row's `event`: true if the command is this operation on a named account, which becomes the
- * target. */
+/* For a row's `event`: true if the command is this operation. The account that it names is the
+ * target; without one, the event is left to apply. */
 bool accounts_find_event(const struct command *command, enum account_operation operation,
                          struct admin_event *out);
 

@@ -89,8 +89,13 @@ static void import_applied(struct work *work)
     }
 }
 
+static bool import_event(const struct command *command, struct admin_event *out)
+{
+    return accounts_find_event(command, ACCOUNT_IMPORT, out) && admin_event_defer(out);
+}
+
 const struct method_row import_user_methods[] = {
     METHOD(IMPORT_USER, "ImportUser", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED, import_prepare,
-           import_applied),
+           import_applied, .event = import_event),
     {0},
 };

@@ -169,7 +169,6 @@ static void create_invite_applied(struct work *work)
     work_post(work, create_invite_send);
 }
 
-/* Only a reset link names an account. */
 static bool create_invite_event(const struct command *command, struct admin_event *out)
 {
     return accounts_find_event(command, ACCOUNT_CREATE_INVITE, out);
@@ -298,14 +297,25 @@ static bool list_tokens_prepare(struct work *work)
     return true;
 }
 
+static bool is_unclaimed(struct chat *chat, struct bytes user_id)
+{
+    struct buf memory = {0};
+    struct account account;
+    const int rc = chat_find_account(chat, user_id, &memory, &account);
+    buf_finish(&memory);
+    return rc == 0 && (account.flags & ACCOUNT_IS_UNCLAIMED) != 0;
+}
+
 /* An invite is named after whom it is for, or what it grants. */
-static void name_invite(const struct account_token *invite, struct token_row *row)
+static void name_invite(struct chat *chat, const struct account_token *invite,
+                        struct token_row *row)
 {
     struct bytes roles = invite->roles;
     struct bytes role;
     size_t size = 0;
     if (invite->user_id.size > 0) {
-        (void)snprintf(row->name, sizeof(row->name), "password reset for %.*s",
+        (void)snprintf(row->name, sizeof(row->name), "%s for %.*s",
+                       is_unclaimed(chat, invite->user_id) ? "claim link" : "password reset",
                        (int)invite->user_id.size, (const char *)invite->user_id.data);
         return;
     }
@@ -336,7 +346,7 @@ static int fill_row(struct work *work, const struct account_owned *item, struct 
         hex_write(item->id, ACCOUNT_KEY_BYTES, row->id);
         memcpy(row->name, token.name.data, token.name.size);
         if (token.kind == ACCOUNT_INVITE) {
-            name_invite(&token, row);
+            name_invite(work->dispatch->chat, &token, row);
             row->token.uses_left = (uint32_t)token.uses_left;
         }
         row->token.token_id = row->id;
@@ -449,19 +459,29 @@ static void logout_applied(struct work *work)
     }
 }
 
+static bool create_token_event(const struct command *command, struct admin_event *out)
+{
+    return accounts_find_event(command, ACCOUNT_CREATE_TOKEN, out) && admin_event_defer(out);
+}
+
+static bool revoke_event(const struct command *command, struct admin_event *out)
+{
+    return accounts_find_event(command, ACCOUNT_REVOKE, out) && admin_event_defer(out);
+}
+
 const struct method_row token_methods[] = {
     METHOD(CREATE_INVITE, "CreateInvite", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED,
            create_invite_prepare, create_invite_applied, .event = create_invite_event),
     METHOD(CREATE_TOKEN, "CreateToken", ANY_CALLER, METHOD_WRITES | METHOD_AUDITED,
-           create_token_prepare, create_token_applied),
+           create_token_prepare, create_token_applied, .event = create_token_event),
     METHOD(GET_LOGIN_OPTIONS, "GetLoginOptions", ANY_CALLER, METHOD_OPEN, get_login_options_prepare,
            get_login_options_applied),
     METHOD(LIST_TOKENS, "ListTokens", ANY_CALLER, 0, list_tokens_prepare, work_finish_with_outcome,
            list_tokens_read),
     METHOD(REVOKE_TOKEN, "RevokeToken", ANY_CALLER,
            METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, revoke_token_prepare,
-           revoke_token_applied),
+           revoke_token_applied, .event = revoke_event),
     METHOD(LOGOUT, "Logout", ANY_CALLER, METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE,
-           logout_prepare, logout_applied),
+           logout_prepare, logout_applied, .event = revoke_event),
     {0},
 };

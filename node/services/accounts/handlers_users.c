@@ -578,6 +578,16 @@ static bool set_disabled_event(const struct command *command, struct admin_event
     return accounts_find_event(command, ACCOUNT_SET_DISABLED, out);
 }
 
+static bool create_user_event(const struct command *command, struct admin_event *out)
+{
+    return accounts_find_event(command, ACCOUNT_CREATE_USER, out) && admin_event_defer(out);
+}
+
+static bool create_bot_event(const struct command *command, struct admin_event *out)
+{
+    return accounts_find_event(command, ACCOUNT_CREATE_BOT, out) && admin_event_defer(out);
+}
+
 const struct method_row user_methods[] = {
     METHOD(WHO_AM_I, "WhoAmI", ANY_CALLER, 0, who_am_i_prepare, who_am_i_applied, who_am_i_read),
     METHOD(GET_USERS, "GetUsers", ANY_CALLER, 0, get_users_prepare, work_finish_with_outcome,
@@ -587,11 +597,11 @@ const struct method_row user_methods[] = {
     METHOD(SUGGEST_USER_ID, "SuggestUserId", ANY_CALLER, METHOD_OPEN, suggest_user_id_prepare,
            suggest_user_id_applied),
     METHOD(CREATE_USER, "CreateUser", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED,
-           create_user_prepare, accounts_respond_user),
+           create_user_prepare, accounts_respond_user, .event = create_user_event),
     METHOD(LINK_IDENTITY, "LinkIdentity", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED,
            link_identity_prepare, accounts_respond_user, .event = link_identity_event),
     METHOD(CREATE_BOT, "CreateBot", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED, create_bot_prepare,
-           accounts_respond_user),
+           accounts_respond_user, .event = create_bot_event),
     METHOD(SET_ROLES, "SetRoles", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED, set_roles_prepare,
            accounts_respond_user, .event = set_roles_event),
     METHOD(SET_DISABLED, "SetDisabled", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED,

@@ -12,6 +12,10 @@
 #include <string.h>
 
 #define TOKEN_BYTES (EVENT_LISTS * sizeof(uint64_t)) /* a cursor, before its hex encoding */
+/* Without the lists of format 12, if those have ended. Release 0.2.0 knows only this form. */
+#define SHORT_TOKEN_LISTS EVENTS_OF_PEOPLE
+#define SLICE_EVENTS_MAX 256
+#define SLICES_MAX 400 /* of a call, whose page may then be short */
 
 struct row {
     Raftogram__V1__AdminEvent event;
@@ -21,6 +25,11 @@ struct row {
 struct page {
     struct chat *chat;
     bool shows_private;
+    struct bytes actor_id; /* empty: any, as the next */
+    struct bytes target;
+    struct admin_event_cursor cursor;
+    size_t slice_count;
+    size_t limit;
     size_t count;
     Raftogram__V1__AdminEvent *events[PAGE_LIMIT_MAX]; /* each is a struct row */
 };
@@ -28,11 +37,13 @@ struct page {
 static bool read_token(const char *text, struct admin_event_cursor *out)
 {
     uint8_t token[TOKEN_BYTES] = {0};
-    if (text[0] != '\0' && !hex_read(text, sizeof(token), token)) {
+    const size_t count =
+        strlen(text) == 2 * sizeof(uint64_t) * SHORT_TOKEN_LISTS ? SHORT_TOKEN_LISTS : EVENT_LISTS;
+    if (text[0] != '\0' && !hex_read(text, count * sizeof(uint64_t), token)) {
         return false;
     }
     for (size_t i = 0; i < EVENT_LISTS; i++) {
-        out->before[i] = load_u64(token + i * sizeof(uint64_t));
+        out->before[i] = i < count ? load_u64(token + i * sizeof(uint64_t)) : 1;
     }
     return true;
 }
@@ -40,10 +51,12 @@ static bool read_token(const char *text, struct admin_event_cursor *out)
 static void write_token(const struct admin_event_cursor *cursor, char out[2 * TOKEN_BYTES + 1])
 {
     uint8_t token[TOKEN_BYTES];
+    size_t count = SHORT_TOKEN_LISTS;
     for (size_t i = 0; i < EVENT_LISTS; i++) {
         store_u64(token + i * sizeof(uint64_t), cursor->before[i]);
+        count = i >= count && cursor->before[i] != 1 ? EVENT_LISTS : count;
     }
-    hex_write(token, sizeof(token), out);
+    hex_write(token, count * sizeof(uint64_t), out);
 }
 
 static bool list_prepare(struct work *work)
@@ -79,18 +92,11 @@ static char *put_text(char **at, struct bytes text)
     return copy;
 }
 
-static int add_event(void *context, const struct admin_event *event)
+static int add_row(struct page *page, const struct admin_event *event)
 {
-    struct page *page = context;
-    bool is_hidden = false;
-    int rc = event->is_of_channel && !page->shows_private
-                 ? is_private(page->chat, event->target, &is_hidden)
-                 : 0;
-    if (rc != 0) {
-        return rc;
-    }
-    struct row *row =
-        malloc(sizeof(*row) + event->actor_id.size + event->method.size + event->target.size + 3);
+    const struct bytes detail = event->channel_id.size > 0 ? event->channel_id : event->detail;
+    struct row *row = malloc(sizeof(*row) + event->actor_id.size + event->method.size +
+                             event->target.size + detail.size + 4);
     if (row == NULL) {
         return ERR_NOMEM;
     }
@@ -99,40 +105,94 @@ static int add_event(void *context, const struct admin_event *event)
     row->event.unix_ms = (int64_t)event->unix_ms;
     row->event.actor_id = put_text(&at, event->actor_id);
     row->event.method = put_text(&at, event->method);
-    row->event.target = put_text(&at, is_hidden ? (struct bytes){0} : event->target);
+    row->event.target = put_text(&at, event->target);
+    if (detail.size > 0) {
+        row->event.change_case = RAFTOGRAM__V1__ADMIN_EVENT__CHANGE_DETAIL;
+        row->event.detail = put_text(&at, detail);
+    }
     page->events[page->count++] = &row->event;
     return 0;
+}
+
+static bool matches(const struct page *page, const struct admin_event *event)
+{
+    return (page->actor_id.size == 0 || bytes_equal(page->actor_id, event->actor_id)) &&
+           (page->target.size == 0 || bytes_equal(page->target, event->target));
+}
+
+/* Hides first, so that the filters see only what the caller does. Errors: ERR_FULL (the page is
+ * full, and the event belongs to the next one), those of the store. */
+static int consider(void *context, const struct admin_event *event)
+{
+    struct page *page = context;
+    struct admin_event shown = *event;
+    struct bytes *channel_id = shown.is_of_channel ? &shown.target : &shown.channel_id;
+    bool is_hidden = false;
+    const int rc = channel_id->size > 0 && !page->shows_private
+                       ? is_private(page->chat, *channel_id, &is_hidden)
+                       : 0;
+    if (is_hidden) {
+        *channel_id = (struct bytes){0};
+    }
+    if (rc != 0 || !matches(page, &shown)) {
+        return rc;
+    }
+    return page->count < page->limit ? add_row(page, &shown) : ERR_FULL;
+}
+
+static void list_slice(struct reader_job *job, struct reader *reader)
+{
+    struct work *work = CONTAINER_OF(job, struct work, job);
+    struct page *page = work->kept;
+    bool has_more = false;
+    (void)reader;
+    const int rc = chat_walk_admin_events(page->chat, &page->cursor, SLICE_EVENTS_MAX, consider,
+                                          page, &has_more);
+    if (rc != 0 && rc != ERR_FULL) {
+        work_finish_with_error(work, rc);
+        return;
+    }
+    if (rc == 0 && has_more && ++page->slice_count < SLICES_MAX) {
+        work_post(work, list_slice);
+        return;
+    }
+    char token[2 * TOKEN_BYTES + 1] = "";
+    if (has_more) {
+        write_token(&page->cursor, token);
+    }
+    Raftogram__V1__ListAdminEventsResponse response =
+        RAFTOGRAM__V1__LIST_ADMIN_EVENTS_RESPONSE__INIT;
+    response.n_events = page->count;
+    response.events = page->events;
+    response.next_page_token = token;
+    dispatch_finish_work(work, &response.base);
+}
+
+static void destroy_page(void *kept)
+{
+    struct page *page = kept;
+    for (size_t i = 0; i < page->count; i++) {
+        free(page->events[i]);
+    }
+    free(page);
 }
 
 static void list_read(struct work *work)
 {
     const Raftogram__V1__ListAdminEventsRequest *request = (const void *)work->call->request;
-    struct page page = {
-        .chat = work->dispatch->chat,
-        .shows_private = channel_access_manages_private(work),
-    };
-    struct admin_event_cursor cursor;
-    bool has_more = false;
-    (void)read_token(request->page_token, &cursor);
-    int rc = chat_walk_admin_events(page.chat, &cursor, work_clamp_limit(request->limit), add_event,
-                                    &page, &has_more);
-    if (rc != 0) {
-        work_finish_with_error(work, rc);
-    } else {
-        char token[2 * TOKEN_BYTES + 1] = "";
-        if (has_more) {
-            write_token(&cursor, token);
-        }
-        Raftogram__V1__ListAdminEventsResponse response =
-            RAFTOGRAM__V1__LIST_ADMIN_EVENTS_RESPONSE__INIT;
-        response.n_events = page.count;
-        response.events = page.events;
-        response.next_page_token = token;
-        dispatch_finish_work(work, &response.base);
+    struct page *page = calloc(1, sizeof(*page));
+    if (page == NULL) {
+        work_finish_with_error(work, ERR_NOMEM);
+        return;
     }
-    for (size_t i = 0; i < page.count; i++) {
-        free(page.events[i]);
-    }
+    page->chat = work->dispatch->chat;
+    page->shows_private = channel_access_manages_private(work);
+    page->actor_id = bytes_of_text(request->actor_id);
+    page->target = bytes_of_text(request->target);
+    page->limit = work_clamp_limit(request->limit);
+    (void)read_token(request->page_token, &page->cursor);
+    work_keep(work, page, destroy_page);
+    list_slice(&work->job, NULL);
 }
 
 static const struct method_row methods[] = {

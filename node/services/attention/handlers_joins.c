@@ -70,11 +70,17 @@ static bool archive_event(const struct command *command, struct admin_event *out
            admin_event_of_channel(out, command->channel_id);
 }
 
+static bool leave_event(const struct command *command, struct admin_event *out)
+{
+    return command->kind == COMMAND_ATTEND && command->operation == ATTENTION_LEAVE &&
+           admin_event_defer(out);
+}
+
 const struct method_row join_methods[] = {
     METHOD(JOIN_CHANNEL, "JoinChannel", AUTH_READ, METHOD_WRITES, join_prepare, channel_row_respond,
            .action = CHANNEL_JOIN),
     METHOD(LEAVE_CHANNEL, "LeaveChannel", AUTH_READ, METHOD_WRITES | METHOD_NO_ALLOWANCE,
-           leave_prepare, channel_row_respond, .action = CHANNEL_LEAVE),
+           leave_prepare, channel_row_respond, .action = CHANNEL_LEAVE, .event = leave_event),
     METHOD(SET_CHANNEL_SETTINGS, "SetChannelSettings", AUTH_READ,
            METHOD_WRITES | METHOD_NO_ALLOWANCE, settings_prepare, attend_respond_empty,
            .action = CHANNEL_READ),

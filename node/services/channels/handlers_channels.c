@@ -344,6 +344,12 @@ static const char owner_only[] =
     "only the owner, or a holder of conversations: [access], may purge a "
     "private channel; a direct channel has no owner";
 
+static bool update_channel_event(const struct command *command, struct admin_event *out)
+{
+    return command->kind == COMMAND_UPDATE_CHANNEL && command->has_retention &&
+           admin_event_of_channel(out, command->channel_id) && admin_event_defer(out);
+}
+
 const struct method_row channel_methods[] = {
     METHOD(CREATE_CHANNEL, "CreateChannel", AUTH_CREATE, METHOD_WRITES | METHOD_AUDITED,
            create_channel_prepare, create_channel_applied,
@@ -360,7 +366,7 @@ const struct method_row channel_methods[] = {
            .forbidden =
                "only the owner, or a holder of conversations: [access], may update a private "
                "channel; a public one needs manage, but its creator may rename it",
-           .action = CHANNEL_RENAME),
+           .action = CHANNEL_RENAME, .event = update_channel_event),
     METHOD(PURGE_CHANNEL, "PurgeChannel", AUTH_MODERATE,
            METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, purge_channel_prepare,
            purge_channel_applied, .event = purge_channel_event, .forbidden = owner_only,

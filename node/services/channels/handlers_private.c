@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "base/unconst.h"
 #include "chat/accounts/account_queries.h"
+#include "chat/attention/join_change.h"
 #include "dispatch/handler.h"
 #include "dispatch/subscriptions/channel_rows.h"
 #include "services/attention/attention.h"
@@ -467,10 +468,36 @@ static void list_members_read(struct work *work)
     free((void *)list.rows);
 }
 
+static bool changes_joins(const struct command *command, bool is_adding)
+{
+    struct join_change change;
+    return command->kind == COMMAND_CHANGE_JOINS &&
+           join_change_decode(command->value, &change) == 0 &&
+           (change.operation == JOINS_ADD) == is_adding;
+}
+
+static bool create_private_event(const struct command *command, struct admin_event *out)
+{
+    return command->kind == COMMAND_CREATE_PRIVATE &&
+           (command->flags & CONVERSATION_IS_DIRECT) == 0 && admin_event_defer(out);
+}
+
+static bool add_members_event(const struct command *command, struct admin_event *out)
+{
+    return (command->kind == COMMAND_ADD_MEMBERS || changes_joins(command, true)) &&
+           admin_event_defer(out);
+}
+
+static bool remove_member_event(const struct command *command, struct admin_event *out)
+{
+    return (command->kind == COMMAND_REMOVE_MEMBER || changes_joins(command, false)) &&
+           admin_event_defer(out);
+}
+
 const struct method_row private_methods[] = {
     METHOD(CREATE_PRIVATE_CHANNEL, "CreatePrivateChannel", AUTH_PRIVATE_CREATE,
            METHOD_NO_GUESTS | METHOD_WRITES | METHOD_AUDITED, create_private_prepare,
-           respond_channel, .request_size = DISPATCH_REQUEST_LARGE),
+           respond_channel, .request_size = DISPATCH_REQUEST_LARGE, .event = create_private_event),
     METHOD(OPEN_DIRECT, "OpenDirect", AUTH_PRIVATE_CREATE, METHOD_WRITES | METHOD_FOR_APPS,
            open_direct_prepare, open_direct_applied),
     METHOD(ADD_CHANNEL_MEMBERS, "AddChannelMembers", AUTH_READ | AUTH_SEND,
@@ -478,7 +505,8 @@ const struct method_row private_methods[] = {
            .forbidden =
                "the permission conversations: [manage] does not allow joining a private channel: "
                "ask a member to add you",
-           .request_size = DISPATCH_REQUEST_LARGE, .action = CHANNEL_ADD_MEMBERS),
+           .request_size = DISPATCH_REQUEST_LARGE, .action = CHANNEL_ADD_MEMBERS,
+           .event = add_members_event),
     METHOD(REMOVE_CHANNEL_MEMBER, "RemoveChannelMember", AUTH_READ | AUTH_MANAGE | AUTH_CREATE,
            METHOD_WRITES | METHOD_NAMES_OTHERS | METHOD_AUDITED | METHOD_NO_ALLOWANCE,
            remove_member_prepare, remove_member_applied,
@@ -486,7 +514,7 @@ const struct method_row private_methods[] = {
                "only the owner, or a holder of conversations: [manage] or [access], may remove "
                "another member; in a public channel, a holder of manage may, or its creator "
                "unless it is a default",
-           .action = CHANNEL_REMOVE_SELF),
+           .action = CHANNEL_REMOVE_SELF, .event = remove_member_event),
     METHOD(SET_CHANNEL_OWNER, "SetChannelOwner", AUTH_READ,
            METHOD_WRITES | METHOD_NAMES_OTHERS | METHOD_AUDITED | METHOD_NO_ALLOWANCE,
            set_owner_prepare, respond_channel,

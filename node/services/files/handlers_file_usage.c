@@ -212,6 +212,7 @@ static void delete_files(struct work *work)
     struct share share = {.kind = SHARE_FILES};
     struct id_page page = {0};
     account_subject_key(bytes_of_text(request->user_id), share.holder);
+    bool owes_event = chat_may_name_holder(work->dispatch->chat);
     do {
         struct id_page chosen = {0};
         int rc = chat_turn_id_page(
@@ -222,8 +223,11 @@ static void delete_files(struct work *work)
             return;
         }
         const struct share_change change = {SHARE_DELETE_FILES,
-                                            {chosen.ids, chosen.count * SHARE_ID_BYTES}};
-        if (chosen.count > 0 && !shares_propose(work->dispatch, call, &change, &call->status)) {
+                                            {chosen.ids, chosen.count * SHARE_ID_BYTES},
+                                            bytes_of_text(owes_event ? request->user_id : "")};
+        const bool is_due = chosen.count > 0 || (owes_event && page.count == 0);
+        owes_event = owes_event && !is_due;
+        if (is_due && !shares_propose(work->dispatch, call, &change, &call->status)) {
             dispatch_finish_work(work, NULL);
             return;
         }
@@ -246,10 +250,20 @@ static void delete_read(struct work *work)
     shares_run(work, delete_files);
 }
 
+static bool delete_event(const struct command *command, struct admin_event *out)
+{
+    struct share_change change;
+    if (command->kind != COMMAND_SHARES || share_change_decode(command->value, &change) != 0) {
+        return false;
+    }
+    out->target = change.user_id;
+    return change.user_id.size > 0 && admin_event_defer(out);
+}
+
 const struct method_row file_usage_methods[] = {
     METHOD(LIST_FILE_USAGE, "ListFileUsage", AUTH_USERS, 0, usage_prepare, work_finish_with_outcome,
            usage_read),
     METHOD(DELETE_USER_FILES, "DeleteUserFiles", AUTH_USERS, METHOD_WRITES | METHOD_NAMES_OTHERS,
-           delete_prepare, work_finish_with_outcome, delete_read),
+           delete_prepare, work_finish_with_outcome, delete_read, .event = delete_event),
     {0},
 };

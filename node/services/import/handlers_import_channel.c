@@ -222,9 +222,14 @@ static void channel_applied(struct work *work)
     respond(work, &channel, &(struct file_usage){0});
 }
 
+static bool channel_event(const struct command *command, struct admin_event *out)
+{
+    return command->kind == COMMAND_IMPORT_CHANNEL && admin_event_defer(out);
+}
+
 const struct method_row import_channel_methods[] = {
     METHOD(IMPORT_CHANNEL, "ImportChannel", AUTH_USERS,
            METHOD_WRITES | METHOD_AUDITED | METHOD_OWN_WINDOW, channel_prepare, channel_applied,
-           .request_size = DISPATCH_REQUEST_LARGE),
+           .request_size = DISPATCH_REQUEST_LARGE, .event = channel_event),
     {0},
 };

@@ -7,7 +7,7 @@
 static struct command shares(uint64_t operation, struct bytes ids)
 {
     struct buf value = {0};
-    share_change_encode(&(struct share_change){operation, ids}, &value);
+    share_change_encode(&(struct share_change){.operation = operation, .ids = ids}, &value);
     return COMMAND(SHARES, .value = keep(&value));
 }
 

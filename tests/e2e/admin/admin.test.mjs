@@ -243,6 +243,10 @@ test('the events tell all this, newest first and in pages', async () => {
   await assertAccessible();
   await click('Show more');
   await see('#event-list li:last-child', `Ruth Root disabled or enabled ${IMPORTED[1]}`);
+  await page.getByRole('searchbox', { name: 'Filter by the id' }).fill('#website');
+  await see('#event-list li:first-child', '#website');
+  await filter('Done by');
+  await see('.part-note', 'No events match this id.');
   assertNoComplaints(page);
 });
 

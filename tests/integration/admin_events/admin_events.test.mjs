@@ -159,9 +159,9 @@ test('raftogramctl events prints them, page by page or all', async () => {
   const first = await json('-limit', '3');
   assert.deepEqual([...first.events, ...(await json('-page', first.nextPageToken)).events], events);
   const { stdout } = await run();
-  assert.match(stdout, /^TIME +ACTOR +METHOD +TARGET\n/);
-  assert.match(stdout, /^\S+Z +kim +DeleteChannel +\(private\)$/m);
-  assert.match(stdout, /^\S+Z +root +SetRoles +ann\n$/m);
+  assert.match(stdout, /^TIME +ACTOR +METHOD +TARGET +DETAIL\n/);
+  assert.match(stdout, /^\S+Z +kim +DeleteChannel +\(private\) +-$/m);
+  assert.match(stdout, /^\S+Z +root +SetRoles +ann +-\n$/m);
 });
 
 test('they outlive the leader, and the next one goes on', async () => {

@@ -337,7 +337,7 @@ test('a damaged name of the organization is left out, and admin events go on aft
   assert.equal((await call('root', 'GetOrganization')).name, '');
   await call('root', 'SetDisabled', { userId: 'bob', isDisabled: true });
   const { events } = await call('root', 'ListAdminEvents');
-  assert.deepEqual([events[0].target, events.at(-1).method, events.some(({ target }) => target === 'eve')], ['bob', 'SetDisabled', true]);
+  assert.deepEqual([events[0].target, events.at(-1).method, events.some(({ target }) => target === 'eve')], ['bob', 'Register', true]);
 });
 
 test('a damaged app is left out, and the names of its commands are free again', async () => {

@@ -3,7 +3,11 @@
 #include "generators/admin_events.h"
 
 #include "base/checksum.h"
+#include "chat/accounts/account_command.h"
+#include "chat/accounts/account_queries.h"
 #include "chat/admin_events/admin_event.h"
+#include "chat/chat_internal.h"
+#include "chat/second_factor/second_factor.h"
 #include "generators/generator.h"
 
 #define EVENTS_MAX 4096
@@ -51,6 +55,33 @@ static bool is_idle_purge(const struct team_entry *entry)
                entry->after->channels[entry->channel].first_sequence;
 }
 
+/* From format 12 on, apply writes an event for a registration that carries none. */
+static void follow_registration(struct model *model, const struct team_entry *entry)
+{
+    struct second_factor_change proof;
+    struct command command = entry->command;
+    struct account_change change;
+    (void)second_factor_read_command(&entry->command, &proof, &command);
+    if (command.kind != COMMAND_ACCOUNT || command.event.size > 0 ||
+        command_read_account(&command, &change) != 0 ||
+        (change.options & ACCOUNT_WITH_SETUP_CODE) == 0) {
+        return;
+    }
+    struct buf memory = {0};
+    struct account account;
+    const bool is_new =
+        chat_find_account(entry->reference, change.user_id, &memory, &account) == 0 &&
+        account.password_index == entry->index;
+    buf_finish(&memory);
+    if (is_new && atomic_load(&entry->reference->command_format) >= COMMAND_RESTRICTIONS_FORMAT) {
+        const struct admin_event event = {.actor_id = change.user_id,
+                                          .method = bytes_of_text("Register"),
+                                          .target = change.user_id};
+        CHECK(model->count < EVENTS_MAX);
+        model->events[model->count++] = hash_of(&event, (uint64_t)entry->command.timestamp_ms);
+    }
+}
+
 static void follow(void *context, const struct team_entry *entry)
 {
     struct model *model = context;
@@ -61,6 +92,7 @@ static void follow(void *context, const struct team_entry *entry)
         CHECK(model->count < EVENTS_MAX);
         model->events[model->count++] = hash_of(&event, (uint64_t)entry->command.timestamp_ms);
     }
+    follow_registration(model, entry);
     /* A person of the team has only ever one address. */
     for (int i = 0; entry->command.kind == COMMAND_MAIL && i < TEAM_PEOPLE; i++) {
         if (team_has_flag(entry->after, i, ACCOUNT_HAS_PROVEN_EMAIL) &&

@@ -1,5 +1,6 @@
 /* Admin events in the state machine. */
 #include "chat/admin_events/admin_event.h"
+#include "chat/chat_internal.h"
 #include "chat/records/checker.h"
 #include "unit/chat/chat_fixture.h"
 
@@ -28,7 +29,7 @@ static void add(struct fixture *fixture, enum admin_event_list list, unsigned nu
 
 struct numbers {
     size_t count;
-    unsigned of[2 * ADMIN_EVENTS_MAX];
+    unsigned of[3 * ADMIN_EVENTS_MAX];
 };
 
 static int note_number(void *context, const struct admin_event *event)
@@ -36,7 +37,7 @@ static int note_number(void *context, const struct admin_event *event)
     struct numbers *numbers = context;
     char text[16] = {0};
     memcpy(text, event->target.data, event->target.size);
-    assert_true(numbers->count < 2 * ADMIN_EVENTS_MAX);
+    assert_true(numbers->count < 3 * ADMIN_EVENTS_MAX);
     numbers->of[numbers->count++] = (unsigned)strtoul(text, NULL, 10);
     return 0;
 }
@@ -80,10 +81,10 @@ static void test_both_lists_are_read_as_one_whatever_the_page_size(void **state)
 
 static void test_a_full_list_loses_its_oldest_and_spares_the_other(void **state)
 {
-    for (unsigned full = 0; full < EVENT_LISTS; full++) {
+    for (unsigned full = 0; full <= EVENTS_OF_ADMINS; full++) {
         struct fixture fixture;
         fixture_open(&fixture);
-        add(&fixture, EVENT_LISTS - 1 - full, 0);
+        add(&fixture, EVENTS_OF_ADMINS - full, 0);
         for (unsigned i = 1; i <= ADMIN_EVENTS_MAX + 7; i++) {
             add(&fixture, full, i);
         }
@@ -166,6 +167,35 @@ static void test_once_everybody_is_within_their_share_the_oldest_goes(void **sta
     fixture_close(&fixture);
 }
 
+static void test_no_flood_evicts_earlier_events_about_accounts(void **state)
+{
+    enum { EARLIER = 5, OWN = ADMIN_EVENTS_FIRST_MAX + ADMIN_EVENTS_LATEST_MAX };
+    struct fixture fixture;
+    fixture_open(&fixture);
+    struct admin_event of_eve = by("eve");
+    struct admin_event of_root = by("root");
+    of_root.list = EVENTS_OF_ADMINS;
+    add_many(&fixture, of_eve, 0, 1);
+    add_many(&fixture, of_root, 1, 1);
+    fixture.chat->applier.working.command_format = COMMAND_RESTRICTIONS_FORMAT;
+    add_many(&fixture, of_root, 2, 1);
+    add_many(&fixture, by("ann"), 3, 1);
+    add_many(&fixture, of_eve, 4, OWN + 50);
+    of_eve.is_of_channel = of_root.is_of_channel = 1;
+    add_many(&fixture, of_eve, 100000, ADMIN_EVENTS_MAX + 5);
+    add_many(&fixture, of_root, 200000, ADMIN_EVENTS_MAX + 5);
+    flush(&fixture);
+    assert_int_equal(
+        checker_check(fixture.store, &(struct checker_options){.report = fail_finding}), 0);
+    const struct numbers *found = list_all(&fixture, 1000);
+    assert_int_equal(found->count, 4 + OWN + 2 * ADMIN_EVENTS_MAX);
+    assert_int_equal(found->of[found->count - 4 - OWN], 4 + OWN + 49);
+    for (unsigned i = 0; i < EARLIER; i++) {
+        assert_int_equal(found->of[found->count - 1 - i], i);
+    }
+    fixture_close(&fixture);
+}
+
 static void test_only_a_success_has_an_event(void **state)
 {
     struct fixture fixture;
@@ -235,6 +265,7 @@ int main(void)
         cmocka_unit_test(test_a_full_list_loses_its_oldest_and_spares_the_other),
         cmocka_unit_test(test_a_flood_displaces_only_its_own_events),
         cmocka_unit_test(test_once_everybody_is_within_their_share_the_oldest_goes),
+        cmocka_unit_test(test_no_flood_evicts_earlier_events_about_accounts),
         cmocka_unit_test(test_only_a_success_has_an_event),
         cmocka_unit_test(test_only_a_command_that_may_repeat_is_deduplicated),
         cmocka_unit_test(test_a_command_is_as_before_once_its_event_is_removed),

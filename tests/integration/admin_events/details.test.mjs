@@ -1,0 +1,97 @@
+// The admin events of format 12, their details, and the filters.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { Team } from '../lib/accounts.mjs';
+import { ctl } from '../lib/ctl.mjs';
+import { saveSecret } from '../lib/logins.mjs';
+
+const ROLES = `    keeper: {channels: {"*": [read, send, create, manage]}, conversations: [create]}
+    chief: {channels: {"*": [read, send, create, manage, moderate]}, conversations: [create, manage], cluster: [users]}
+`;
+
+let team;
+let nodes; // the leader and a follower
+let kim;
+let chief; // has conversations: [manage], which root lacks
+
+before(async () => {
+  team = await Team.create({ auth: ROLES });
+  await team.start();
+  const leader = await team.cluster.leader();
+  nodes = [leader, team.cluster.followersOf(leader)[0]];
+  [kim, chief] = [await team.join('kim', ['keeper']), await team.join('chief', ['chief'])];
+});
+after(() => team?.destroy());
+
+const list = (request = {}, caller = chief) => team.connect(nodes[0], caller, 'ListAdminEvents', { limit: 1000, ...request });
+const brief = ({ actorId, method, target, detail }) => [actorId, method, target, detail].filter(Boolean).join(' ');
+const briefs = async (request, caller) => (await list(request, caller)).events.map(brief);
+
+for (const [at, where] of ['the leader', 'a follower'].entries()) {
+  test(`each call on ${where} has exactly its events`, async () => {
+    // Each of `expected` is the target and the detail of one event.
+    const step = async (method, request, ...expected) => {
+      const { length } = await briefs();
+      const response = await team.connect(nodes[at], chief, method, request);
+      assert.deepEqual((await briefs()).reverse().slice(length),
+        expected.map((rest) => `chief ${method} ${rest.replace('NEW', response.channel?.channelId)}`));
+      return response;
+    };
+    const [userId, bot, gus, channelId] = ['una', 'bot', 'gus', 'room'].map((name) => name + at);
+    const invite = await step('CreateInvite', { roles: ['admin'], email: `new${at}@example.com` }, 'roles=admin');
+    await step('RevokeToken', { tokenId: invite.tokenId }, 'chief invite');
+    await step('CreateInvite', { roles: ['member'], isGuest: true }, 'guest roles=member');
+    await step('CreateUser', { userId, roles: ['member'], displayName: 'Secret', email: `${userId}@example.com` }, `${userId} roles=member`);
+    await step('CreateInvite', { userId }, `${userId} claim`);
+    await step('CreateInvite', { userId: 'kim' }, 'kim reset');
+    assert.deepEqual((await step('ListTokens', {})).tokens.slice(-2).map(({ name }) => name), [`claim link for ${userId}`, 'password reset for kim']);
+    await step('CreateBot', { userId: bot }, `${bot} roles=`);
+    await step('RevokeToken', { tokenId: (await step('CreateToken', { userId: bot, name: 'Secret' }, bot)).tokenId }, bot);
+    const imported = { sourceKey: gus, userId: gus, roles: ['member'], isGuest: true };
+    await step('ImportUser', imported, `${gus} guest roles=member`);
+    await step('ImportUser', imported);
+    await step('SetGuest', { userId, isGuest: true }, `${userId} guest`);
+
+    await step('CreateChannel', { channelId });
+    await step('AddChannelMembers', { channelId, userIds: [gus, 'kim', userId] }, `${gus} ${channelId}`, `${userId} ${channelId}`);
+    await step('AddChannelMembers', { channelId, userIds: [gus] });
+    await step('RemoveChannelMember', { channelId, userId: gus }, `${gus} ${channelId}`);
+    await step('RemoveChannelMember', { channelId, userId: 'kim' });
+    const hidden = (await step('CreatePrivateChannel', { name: 'Secret', memberIds: [gus] }, `${gus} NEW`)).channel.channelId;
+    await step('RemoveChannelMember', { channelId: hidden, userId: gus }, `${gus} ${hidden}`);
+    await step('AddChannelMembers', { channelId: hidden, userIds: [gus, 'kim'] }, `${gus} ${hidden}`);
+    await step('ImportChannel', { sourceKey: `old${at}`, name: `old${at}`, channelId: `old${at}`, memberIds: [gus, 'kim'] }, `${gus} old${at}`);
+    await step('OpenDirect', { userIds: [gus] });
+    await step('UpdateChannel', { channelId, retention: { maxMessages: 5 } }, `${channelId} maxMessages=5`);
+    await step('UpdateChannel', { channelId, retention: { maxMessages: 6 } });
+    await step('ArchiveChannel', { channelId: hidden, isArchived: true }, `${hidden} archived`);
+    assert.deepEqual([await briefs({ target: hidden }), await briefs({ target: hidden }, team.root)], [[`chief ArchiveChannel ${hidden} archived`], []]);
+    assert.ok(!JSON.stringify(await list({}, team.root)).includes(hidden));
+
+    await step('DeleteUserFiles', { userId }, userId);
+    await step('DeleteUserFiles', { userId: 'typo@example.com' });
+    for (const word of ['disabled', 'enabled', 'disabled']) await step('SetDisabled', { userId, isDisabled: word === 'disabled' }, `${userId} ${word}`);
+    await step('EraseUser', { userId }, userId);
+    assert.doesNotMatch(JSON.stringify(await list()), /@|Secret/);
+  });
+}
+
+test("a member's flood keeps its beginning and its end, and a filter finds what lies behind it", async () => {
+  const call = (...args) => team.connect(nodes[0], ...args);
+  const userIds = Array.from({ length: 250 }, (_, i) => `g${100 + i}`);
+  for (let i = 0; i < userIds.length; i += 25) {
+    await Promise.all(userIds.slice(i, i + 25).map((userId) => call(chief, 'ImportUser', { sourceKey: userId, userId, isGuest: true })));
+  }
+  for (let i = 0; i < 6; i++) {
+    await call(kim, 'CreateChannel', { channelId: `flood${i}` });
+    await call(kim, 'AddChannelMembers', { channelId: `flood${i}`, userIds });
+  }
+  const first = await list({ actorId: 'kim' });
+  const rest = await list({ actorId: 'kim', pageToken: first.nextPageToken, limit: 201 });
+  const added = (i) => userIds.map((userId) => `kim AddChannelMembers ${userId} flood${i}`);
+  assert.deepEqual([[...first.events, ...rest.events].map(brief).reverse(), rest.nextPageToken],
+    [['kim Register kim roles=keeper', ...[0, 1, 2, 3].flatMap(added), ...added(5).slice(-200)], '']);
+  const token = saveSecret(team.cluster.dir, 'token', chief.authorization.replace('Bearer ', ''));
+  const { stdout } = await ctl(['events', '-actor', 'kim', '-target', 'kim', '-addr', nodes[0].grpc, '-timeout', '20s', '-token-file', token]);
+  assert.match(stdout, /^TIME.*\n\S+ +kim +Register +kim +roles=keeper\n$/);
+});
