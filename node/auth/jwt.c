@@ -418,6 +418,7 @@ static void describe_claims(const struct check *check, const struct principal *p
                          find_name(check, oidc->username_claims[0])[0] == '\0' ||
                          (requests_email(oidc) && person->profile.email[0] == '\0'),
         .lacks_configured = (lacks_roles && uses_roles) || !has_username(check) || lacks_email,
+        .lacks_requested_email = requests_email(oidc) && find_claim(check, "email") == NULL,
     };
     list_claim_names(check->token->claims, out);
     list_claim_names(check->userinfo, out);

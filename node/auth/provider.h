@@ -43,7 +43,8 @@ struct auth_claims {
     /* The login depends on a claim that is missing: the roles claim; all of username_claims; or,
      * with link_verified_email, `email` or `email_verified`. */
     bool lacks_configured;
-    char names[512]; /* of the claims, as far as they fit; for the log */
+    bool lacks_requested_email; /* the scope is requested, and there is no claim `email` */
+    char names[512];            /* of the claims, as far as they fit; for the log */
 };
 
 /* Validates an ID token of auth.oidc.issuer (OpenID Connect Core, 3.1.3.7). Claims that it lacks

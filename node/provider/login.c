@@ -131,7 +131,11 @@ static void on_userinfo(void *context, const struct fetch_response *response)
         bytes_has_prefix(text_trim(response->body), bytes_of_text("{"))) {
         buf_append(&login->userinfo, response->body.data, response->body.size);
     }
-    if (login->userinfo.size > 0 || !login->claims.lacks_configured) {
+    /* Without the address, a guest would get a member's account, which outlasts the outage. */
+    const bool is_outage = response->rc != 0 || response->status == 429 || response->status >= 500;
+    const bool is_needed =
+        login->claims.lacks_configured || (is_outage && login->claims.lacks_requested_email);
+    if (login->userinfo.size > 0 || !is_needed) {
         verify(login);
     } else if (response->rc != 0) {
         fail_to_reach(login, response->error);

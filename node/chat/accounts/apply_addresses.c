@@ -1,6 +1,7 @@
 /* The restrictions and invites of a mail address. */
 #include "chat/accounts/apply_addresses.h"
 
+#include "chat/accounts/account_email.h"
 #include "chat/accounts/addresses.h"
 #include "chat/accounts/apply_identities.h"
 #include "chat/mail/apply_mail.h"
@@ -133,6 +134,11 @@ void addresses_end_invites(struct record_access *records, const struct account *
 {
     end_earlier(records, account->email, UINT64_MAX, false);
     end_earlier(records, account->id, UINT64_MAX, account->email.size == 0);
+    if (is_indexed(records, account->email)) {
+        /* An import can give a person a second account, whose link is in the same mailbox. */
+        const struct bytes holders = records_get(records, account_key_of_email(account->email));
+        end_earlier(records, account_sole_holder(holders), UINT64_MAX, false);
+    }
 }
 
 void addresses_release(struct record_access *records, const struct account *account)

@@ -25,12 +25,20 @@ static uint8_t lower(uint8_t byte)
     return byte >= 'A' && byte <= 'Z' ? byte | 0x20 : byte;
 }
 
+static bool is_alphanumeric(uint8_t byte)
+{
+    return (lower(byte) >= 'a' && lower(byte) <= 'z') || (byte >= '0' && byte <= '9');
+}
+
 /* Compares only up to the @, because a relay may rewrite the domain, and an error may be cut. */
 static bool quotes(struct bytes error, struct bytes email)
 {
     const uint8_t *text = error.data;
     const uint8_t *wanted = email.data;
     for (size_t start = 0; start < error.size; start++) {
+        if (start > 0 && is_alphanumeric(text[start - 1])) {
+            continue; /* joann@ is not ann@ */
+        }
         for (size_t i = 0;
              i < email.size && start + i < error.size && lower(text[start + i]) == lower(wanted[i]);
              i++) {

@@ -80,7 +80,7 @@ enum mail_operation {
     MAIL_REQUEST_RESET = 1, /* user_id, hash, email (the account's) */
     MAIL_SET_EMAIL = 2,     /* user_id, hash, email, proof */
     MAIL_CONFIRM_EMAIL = 3, /* user_id, hash; the result is the account */
-    MAIL_NOTE_FAILURE = 4,  /* user_id or none, purpose, error */
+    MAIL_NOTE_FAILURE = 4,  /* user_id or none, purpose, error, email or none */
     MAIL_NOTE_SUCCESS = 5,
     MAIL_REVOKE_INVITE = 6, /* hash; of one whose mail has failed */
     MAIL_SETTLE_INVITE = 7, /* hash; of one whose mail was accepted. Refused before format 12 */

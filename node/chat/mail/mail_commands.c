@@ -120,10 +120,14 @@ static enum command_outcome confirm_email(struct step *step)
 /* The relay's words may quote the address, so nothing is kept about an erased person. */
 static enum command_outcome note_failure(struct step *step)
 {
-    const struct mail_failure failure = {step->records.now_ms, step->change.purpose,
-                                         step->change.user_id, step->change.error};
+    struct mail_failure failure = {step->records.now_ms, step->change.purpose, step->change.user_id,
+                                   step->change.error};
     if ((step->account.flags & ACCOUNT_IS_ERASED) != 0) {
         return COMMAND_OK;
+    }
+    if (addresses_check(&step->records, step->change.email).is_refused &&
+        !addresses_has_disabled(&step->records, step->change.email)) {
+        failure.error = bytes_of_text("the relay refused a mail to a former user or guest");
     }
     struct record_key key = {0};
     for (size_t count = 1;

@@ -9,10 +9,12 @@
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define SUCCESS_INTERVAL_NS (60 * NS_PER_S)
 
 static_assert(MAIL_ERROR_BYTES_MAX <= MAIL_FAILURE_BYTES_MAX, "an error is stored whole");
+static_assert(MAIL_ADDRESS_BYTES_MAX <= ACCOUNT_EMAIL_BYTES_MAX, "a recipient fits a note");
 
 static void forget_note(struct node_request *request)
 {
@@ -31,9 +33,11 @@ static void note(struct mail_state *state, const struct mail_change *change)
     }
 }
 
-/* `about` tells this failure from others with the same error. */
+/* `about` tells this failure from others with the same error. `to` enters the log only if the error
+ * may quote it anyway. */
 static void report_failure(struct mail_state *state, struct log_limit *limit, const char *about,
-                           const char *purpose, const char *user_id, const char *error)
+                           const char *purpose, const char *user_id, const char *to,
+                           const char *error)
 {
     char text[LOG_LIMIT_TEXT_BYTES];
     uint64_t suppressed = 0;
@@ -51,6 +55,7 @@ static void report_failure(struct mail_state *state, struct log_limit *limit, co
              LOG_U64("suppressed", suppressed));
     note(state, &(struct mail_change){.operation = MAIL_NOTE_FAILURE,
                                       .user_id = bytes_of_text(user_id),
+                                      .email = bytes_of_text(strchr(error, '@') != NULL ? to : ""),
                                       .purpose = bytes_of_text(purpose),
                                       .error = bytes_of_text(error)});
 }
@@ -83,7 +88,7 @@ void mail_report_attempt(void *context, const struct mail *mail)
     if (mail->lane != MAIL_BULK || mail->outcome != MAIL_CANCELED) {
         const bool is_one_of_many = mail->lane == MAIL_BULK && mail->outcome == MAIL_UNUSABLE;
         report_failure(state, &state->failures[mail->lane], is_one_of_many ? "" : mail->user_id,
-                       mail->purpose, mail->user_id, mail->error);
+                       mail->purpose, mail->user_id, mail->to, mail->error);
     }
 }
 
@@ -93,5 +98,5 @@ void mail_report_drop(struct mail_state *state, const char *purpose, const char 
     pthread_mutex_lock(&state->lock);
     state->figures.dropped++;
     pthread_mutex_unlock(&state->lock);
-    report_failure(state, &state->drops, user_id, purpose, user_id, error);
+    report_failure(state, &state->drops, user_id, purpose, user_id, "", error);
 }

@@ -8,7 +8,7 @@ import { Team, basic, bearer, outcomeOf } from '../lib/accounts.mjs';
 import { runDaemon, until } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
-import { MockProvider, reloadUntil } from '../lib/mock_provider.mjs';
+import { MockProvider, reloadUntil, sendJson } from '../lib/mock_provider.mjs';
 import { Relay, codeIn, needsRelay } from '../lib/relay.mjs';
 import { Browser, PUBLIC_URL } from '../lib/sign_on.mjs';
 import { filesWith } from '../lib/space.mjs';
@@ -262,8 +262,49 @@ describe('ways in', needsRelay(), () => {
     assert.deepEqual(filesWith(node.dataDir, email), []);
   });
 
-  test("without link_verified_email, a guest's address is refused, also if only userinfo has it", async () => {
-    oidc = 'scopes: [openid, profile, email]';
+  test('an erasure keeps the failures of others, and a mail that fails later does not bring the address back', async () => {
+    const leaver = somebody();
+    const { email } = leaver;
+    const failures = async () => JSON.stringify((await admin('GetMailStatus')).failures);
+    await relay.rule({ at: 'RCPT', reply: `550 <jo${email}> is full`, times: 1 });
+    await outcomeOf(invite({ email: `jo${email}`, isMailed: true }));
+    await until('the failure', async () => (await failures()).includes(`<jo${email}`));
+    await relay.rule({ at: 'RCPT' });
+    const late = outcomeOf(invite({ email, isMailed: true }));
+    await relay.untilRuled(email);
+    await unclaimed(leaver);
+    await erase(leaver);
+    const earlier = await failures();
+    await relay.rule({ at: 'DATA', reply: `550 <${email}> has left`, times: 1 });
+    assert.equal(await late, 'UNAVAILABLE MAIL_FAILED');
+    await until('the late failure', async () => await failures() !== earlier);
+    assert.deepEqual((await failures()).match(new RegExp(`\\w*${email}`, 'g')), [`jo${email}`]);
+  });
+
+  test('disabling ends the claim link of a second account with the address', async () => {
+    const leaver = somebody();
+    await enter(leaver);
+    await unclaimed({ userId: `${leaver.userId}b`, email: leaver.email.toUpperCase() });
+    const code = await invite({ userId: `${leaver.userId}b` });
+    await disable(leaver);
+    assert.equal(await outcomeOf(register(code)), INVALID);
+  });
+
+  test('invite -unclaimed goes on past people who are disabled while it runs', async () => {
+    const people = [...'abcde'].map((letter) => ({ userId: `list-${letter}`, email: `list-${letter}@example.com` }));
+    await Promise.all(people.map(unclaimed));
+    await relay.rule({ at: 'RCPT' });
+    const running = run(['invite', '-unclaimed', '-prefix', 'list-', '-mail'], { code: 1 });
+    await relay.untilRuled(people[0].email);
+    await Promise.all(people.slice(1, 4).map(disable));
+    await relay.rule();
+    const { stdout, stderr } = await running;
+    assert.match(stdout, /^list-d,.*a disabled account has this address.*\nlist-e,.*,sent$/m);
+    assert.match(stderr, /Mailed: 2\. Failed: 3\./);
+  });
+
+  test("with the manual's configuration, a guest's address is refused, also if only userinfo has it", async () => {
+    [oidc] = readFileSync(new URL('../../../docs/admin/single-sign-on.md', import.meta.url), 'utf8').match(/scopes: \[.*?\]/);
     team.cluster.writeConfigs();
     await reloadUntil(node, 'provider_keys_fetched');
     const { userId, email } = somebody();
@@ -271,5 +312,12 @@ describe('ways in', needsRelay(), () => {
     const claims = { sub: `sub-${userId}`, name: 'Guest', preferred_username: 'guest', roles };
     assert.equal(sessionOf(await new Browser(node, provider).logIn(claims, { email, email_verified: true })), undefined);
     assert.equal(await accessOf(register(code, userId)), 'guest');
+    for (const status of [429, 503]) {
+      provider.overrides['/userinfo'] = (response) => sendJson(response, {}, status);
+      assert.equal((await new Browser(node, provider).logIn(claims)).token, undefined);
+    }
+    // This provider will never say more, so its people still log in.
+    provider.overrides['/userinfo'] = (response) => sendJson(response, {}, 401);
+    assert.equal(await accessOf(sessionOf(await new Browser(node, provider).logIn({ ...claims, sub: 'other' }))), 'member');
   });
 });

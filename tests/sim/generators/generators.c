@@ -11,6 +11,7 @@ extern const struct generator erasure_generator;
 extern const struct generator guests_generator;
 extern const struct generator groups_generator;
 extern const struct generator import_generator;
+extern const struct generator invites_generator;
 extern const struct generator mail_generator;
 extern const struct generator make_private_generator;
 extern const struct generator messages_generator;
@@ -26,12 +27,29 @@ extern const struct generator slack_generator;
 extern const struct generator trash_generator;
 
 const struct generator *const team_generators[] = {
-    &accounts_generator,      &admin_events_generator,  &attention_generator,
-    &channels_generator,      &cluster_generator,       &erasure_generator,
-    &guests_generator,        &groups_generator,        &import_generator,
-    &mail_generator,          &make_private_generator,  &messages_generator,
-    &organization_generator,  &notifications_generator, &policy_generator,
-    &preferences_generator,   &push_generator,          &renewal_generator,
-    &second_factor_generator, &shares_generator,        &trash_generator,
-    &apps_generator,          &slack_generator,         NULL,
+    &accounts_generator,
+    &admin_events_generator,
+    &attention_generator,
+    &channels_generator,
+    &cluster_generator,
+    &erasure_generator,
+    &guests_generator,
+    &groups_generator,
+    &import_generator,
+    &mail_generator,
+    &make_private_generator,
+    &messages_generator,
+    &organization_generator,
+    &notifications_generator,
+    &policy_generator,
+    &preferences_generator,
+    &push_generator,
+    &renewal_generator,
+    &second_factor_generator,
+    &shares_generator,
+    &trash_generator,
+    &apps_generator,
+    &slack_generator,
+    &invites_generator,
+    NULL,
 };

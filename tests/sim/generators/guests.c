@@ -68,6 +68,9 @@ static void follow_account(struct model *model, const struct team_entry *entry)
     struct account_change change;
     CHECK(command_read_account(&entry->command, &change) == 0);
     const int index = team_find_person(change.user_id);
+    if (index == TEAM_NONE) {
+        return; /* an invite */
+    }
     struct person *person = &model->people[index];
     const bool was_guest = team_has_flag(entry->before, index, ACCOUNT_IS_GUEST);
     if (change.operation == ACCOUNT_END_GUEST) {

@@ -56,6 +56,9 @@ static void follow(void *context, const struct team_entry *entry)
     }
     CHECK(mail_change_decode(entry->command.value, &change) == 0);
     const int index = team_find_person(change.user_id);
+    if (index == TEAM_NONE) {
+        return; /* an invite */
+    }
     struct mail_person *person = &((struct model *)context)->people[index];
     const uint64_t code = load_u64((const uint8_t *)change.hash.data + 1);
     const bool is_enabled = !team_has_flag(entry->before, index, ACCOUNT_IS_DISABLED);

@@ -158,6 +158,9 @@ static void follow_account(struct model *model, const struct team_entry *entry)
     struct account_change change;
     CHECK(command_read_account(&entry->command, &change) == 0);
     const int number = team_find_person(change.user_id);
+    if (number == TEAM_NONE) {
+        return; /* an invite */
+    }
     struct person *person = &model->people[number];
     const struct bytes named = change.operation == ACCOUNT_REVOKE ? change.proof : change.token;
     if (named.size > 0 && ((const uint8_t *)named.data)[1] >= TEAM_SESSIONS) {

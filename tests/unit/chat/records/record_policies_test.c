@@ -30,6 +30,12 @@ static bool names_person(const struct record_type *type)
            mentions(type, MEANS_READER);
 }
 
+/* Rows do not name their sources. record_fates_test runs the checker on a restored store. */
+static bool has_voided_source(const struct record_type *type)
+{
+    return type == &invite_index_record && token_record.on_restore == RESTORE_VOIDS;
+}
+
 static const char *find_fault(const struct record_type *type)
 {
     const bool follows_others = type->derive != NULL || type->is_orphan != NULL;
@@ -57,8 +63,11 @@ static const char *find_fault(const struct record_type *type)
         !mentions(type, MEANS_CHANNEL_ID) && !follows_others) {
         return "gives the checker no way to its channel";
     }
-    /* A restore also voids the only source of the invite index. */
-    return type->on_restore == RESTORE_VOIDS && type->derive != NULL && type != &invite_index_record
+    const bool is_voided = type->on_restore == RESTORE_VOIDS;
+    if (!is_voided && has_voided_source(type)) {
+        return "would outlast its source in a restore";
+    }
+    return is_voided && type->derive != NULL && !has_voided_source(type)
                ? "would come back from a salvage after a restore"
                : NULL;
 }
