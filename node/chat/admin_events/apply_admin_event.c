@@ -36,7 +36,9 @@ static uint64_t choose_list(const struct record_access *records, const struct ad
     if (event->is_of_channel) {
         return is_by_admin ? EVENTS_OF_ADMINS_IN_CHANNELS : EVENTS_OF_MEMBERS;
     }
-    return is_by_admin && !event->is_permanent ? EVENTS_OF_ADMINS : EVENTS_OF_PEOPLE;
+    /* An import brings thousands of new accounts and of guests' channels. */
+    const bool comes_in_bulk = event->is_permanent || event->channel_id.size > 0;
+    return is_by_admin && !comes_in_bulk ? EVENTS_OF_ADMINS : EVENTS_OF_PEOPLE;
 }
 
 void records_add_admin_event(struct record_access *records, const struct admin_event *event)

@@ -1,8 +1,9 @@
 // The admin events of format 12, their details, and the filters.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { Team } from '../lib/accounts.mjs';
+import { Team, bearer } from '../lib/accounts.mjs';
 import { ctl } from '../lib/ctl.mjs';
+import { upload } from '../lib/files.mjs';
 import { saveSecret } from '../lib/logins.mjs';
 
 const ROLES = `    keeper: {channels: {"*": [read, send, create, manage]}, conversations: [create]}
@@ -15,7 +16,7 @@ let kim;
 let chief; // has conversations: [manage], which root lacks
 
 before(async () => {
-  team = await Team.create({ auth: ROLES });
+  team = await Team.create({ auth: ROLES, extra: 'files: {quota: 16MiB}' });
   await team.start();
   const leader = await team.cluster.leader();
   nodes = [leader, team.cluster.followersOf(leader)[0]];
@@ -74,6 +75,22 @@ for (const [at, where] of ['the leader', 'a follower'].entries()) {
     await step('EraseUser', { userId }, userId);
     assert.doesNotMatch(JSON.stringify(await list()), /@|Secret/);
   });
+
+  test(`logging out, leaving and deleting files on ${where} have one event each`, async () => {
+    const call = (...args) => team.connect(nodes[at], ...args);
+    const userId = `lea${at}`;
+    const lea = await team.join(userId);
+    await call(bearer((await call(lea, 'CreateToken', { name: 'script' })).token), 'Logout');
+    for (const text of ['one', 'two']) await upload(nodes[at], 'a', Buffer.from(text), { headers: lea });
+    await call(chief, 'DeleteUserFiles', { userId });
+    await call(chief, 'SetGuest', { userId, isGuest: true });
+    await call(chief, 'AddChannelMembers', { channelId: 'a', userIds: [userId] });
+    await call(lea, 'LeaveChannel', { channelId: 'a' });
+    await call(lea, 'Logout'); // a session has no event
+    assert.deepEqual((await briefs({ target: userId })).reverse().map((text) => text.replaceAll(userId, 'lea')), [
+      'lea Register lea roles=member', 'lea CreateToken lea', 'lea Logout lea', 'chief DeleteUserFiles lea', 'chief SetGuest lea guest',
+      'chief AddChannelMembers lea a', 'lea LeaveChannel lea a']);
+  });
 }
 
 test("a member's flood keeps its beginning and its end, and a filter finds what lies behind it", async () => {
@@ -94,4 +111,15 @@ test("a member's flood keeps its beginning and its end, and a filter finds what 
   const token = saveSecret(team.cluster.dir, 'token', chief.authorization.replace('Bearer ', ''));
   const { stdout } = await ctl(['events', '-actor', 'kim', '-target', 'kim', '-addr', nodes[0].grpc, '-timeout', '20s', '-token-file', token]);
   assert.match(stdout, /^TIME.*\n\S+ +kim +Register +kim +roles=keeper\n$/);
+});
+
+test("an import of guests' channels evicts no other event of an admin", async () => {
+  const memberIds = Array.from({ length: 250 }, (_, i) => `g${100 + i}`); // of the test above
+  await team.call(chief, 'SetRoles', { userId: 'kim', roles: ['member'] });
+  const earlier = await briefs({ target: 'kim' });
+  for (let i = 0; i <= 10000 / memberIds.length; i++) {
+    await team.call(chief, 'ImportChannel', { sourceKey: `big${i}`, name: `big${i}`, channelId: `big${i}`, memberIds });
+  }
+  assert.deepEqual(await briefs({ limit: 1 }), ['chief ImportChannel g349 big40']);
+  assert.deepEqual(await briefs({ target: 'kim' }), earlier);
 });

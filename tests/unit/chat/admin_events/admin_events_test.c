@@ -196,6 +196,27 @@ static void test_no_flood_evicts_earlier_events_about_accounts(void **state)
     fixture_close(&fixture);
 }
 
+static void test_the_first_events_of_a_person_make_room_only_after_a_year(void **state)
+{
+    enum { FIRST = ADMIN_EVENTS_FIRST_MAX };
+    struct fixture fixture;
+    fixture_open(&fixture);
+    fixture.chat->applier.working.command_format = COMMAND_RESTRICTIONS_FORMAT;
+    add_many(&fixture, by("eve"), 0, FIRST);
+    struct command later = set_command("k", "v");
+    later.timestamp_ms += (int64_t)ADMIN_EVENTS_FIRST_MS - 1;
+    for (unsigned evicted = 0; evicted < 3; evicted++, later.timestamp_ms += 2) {
+        assert_int_equal(apply_with(&fixture, later, by("eve"), FIRST + evicted), COMMAND_OK);
+        const struct numbers *found = list_all(&fixture, 1000);
+        assert_int_equal(found->count, FIRST + 1);
+        assert_int_equal(found->of[FIRST], evicted);
+    }
+    flush(&fixture);
+    assert_int_equal(
+        checker_check(fixture.store, &(struct checker_options){.report = fail_finding}), 0);
+    fixture_close(&fixture);
+}
+
 static void test_only_a_success_has_an_event(void **state)
 {
     struct fixture fixture;
@@ -266,6 +287,7 @@ int main(void)
         cmocka_unit_test(test_a_flood_displaces_only_its_own_events),
         cmocka_unit_test(test_once_everybody_is_within_their_share_the_oldest_goes),
         cmocka_unit_test(test_no_flood_evicts_earlier_events_about_accounts),
+        cmocka_unit_test(test_the_first_events_of_a_person_make_room_only_after_a_year),
         cmocka_unit_test(test_only_a_success_has_an_event),
         cmocka_unit_test(test_only_a_command_that_may_repeat_is_deduplicated),
         cmocka_unit_test(test_a_command_is_as_before_once_its_event_is_removed),
