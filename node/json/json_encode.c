@@ -7,7 +7,10 @@
 
 #include <string.h>
 
-#define NAME_MAX_BYTES 128 /* of a field in our .proto files */
+#define NAME_MAX_BYTES 128    /* of a field in our .proto files */
+#define FIELDS_BEFORE_FILES 8 /* of a StoredMessage */
+
+#define APPEND_LITERAL(out, text) buf_append(out, text, sizeof(text) - 1)
 
 struct encoder {
     struct buf *out;
@@ -93,6 +96,11 @@ static void append_enum(struct buf *out, const ProtobufCEnumDescriptor *descript
     }
 }
 
+static void append_text(struct buf *out, const char *text)
+{
+    json_append_string(out, bytes_of_text(text != NULL ? text : ""));
+}
+
 static void append_bytes(struct buf *out, const ProtobufCBinaryData *value)
 {
     buf_append_byte(out, '"');
@@ -137,11 +145,9 @@ static void encode_value(const struct encoder *encoder, const ProtobufCFieldDesc
     case PROTOBUF_C_TYPE_ENUM:
         append_enum(out, field->descriptor, *(const int *)value);
         return;
-    case PROTOBUF_C_TYPE_STRING: {
-        const char *text = *(char *const *)value;
-        json_append_string(out, bytes_of_text(text != NULL ? text : ""));
+    case PROTOBUF_C_TYPE_STRING:
+        append_text(out, *(char *const *)value);
         return;
-    }
     case PROTOBUF_C_TYPE_BYTES:
         append_bytes(out, value);
         return;
@@ -279,38 +285,55 @@ static bool is_absent_permissions(const ProtobufCFieldDescriptor *field,
            *(void *const *)json_member(message, field->offset) == NULL;
 }
 
-/* Returns false, and writes nothing, unless the field is a message's payload in UTF-8. */
-static bool encode_as_text(const ProtobufCFieldDescriptor *field, const ProtobufCMessage *message,
-                           bool is_first, struct buf *out)
+/* Writes the first fields, and returns their number. Every delivery has them, and the
+ * descriptors would double its cost. Later fields, and so all new ones, take the general path. */
+static unsigned begin_stored_message(const struct encoder *encoder, const ProtobufCMessage *base)
 {
-    if (message->descriptor != &raftogram__v1__stored_message__descriptor ||
-        field->offset != offsetof(Raftogram__V1__StoredMessage, payload)) {
-        return false;
+    const Raftogram__V1__StoredMessage *message = (const void *)base;
+    const struct bytes payload = {message->payload.data, message->payload.len};
+    struct buf *out = encoder->out;
+    APPEND_LITERAL(out, "{\"sequence\":\"");
+    json_append_u64(out, message->sequence);
+    APPEND_LITERAL(out, "\",\"authorId\":");
+    append_text(out, message->author_id);
+    if (encoder->is_text_form && bytes_is_utf8(payload)) {
+        APPEND_LITERAL(out, ",\"text\":");
+        json_append_string(out, payload);
+    } else {
+        APPEND_LITERAL(out, ",\"payload\":");
+        append_bytes(out, &message->payload);
     }
-    const ProtobufCBinaryData *payload = json_member(message, field->offset);
-    const struct bytes text = {payload->data, payload->len};
-    if (!bytes_is_utf8(text)) {
-        return false;
+    APPEND_LITERAL(out, ",\"clientMessageId\":");
+    append_text(out, message->client_message_id);
+    APPEND_LITERAL(out, ",\"timestampUnixMs\":\"");
+    json_append_i64(out, message->timestamp_unix_ms);
+    APPEND_LITERAL(out, "\",\"kind\":");
+    append_enum(out, &raftogram__v1__message_kind__descriptor, (int)message->kind);
+    APPEND_LITERAL(out, ",\"targetSequence\":\"");
+    json_append_u64(out, message->target_sequence);
+    buf_append_text(out, message->is_deleted ? "\",\"isDeleted\":true" : "\",\"isDeleted\":false");
+    if (message->n_files > 0) {
+        return FIELDS_BEFORE_FILES;
     }
-    append_name(out, "text", false, is_first);
-    json_append_string(out, text);
-    return true;
+    APPEND_LITERAL(out, ",\"files\":[]");
+    return FIELDS_BEFORE_FILES + 1;
 }
 
 static void encode_message(const struct encoder *encoder, const ProtobufCMessage *message)
 {
     const ProtobufCMessageDescriptor *descriptor = message->descriptor;
-    bool is_first = true;
-    for (unsigned i = 0; i < descriptor->n_fields; i++) {
+    const bool has_fast_path = descriptor == &raftogram__v1__stored_message__descriptor &&
+                               encoder->names == JSON_NAMES_CAMEL;
+    const unsigned written = has_fast_path ? begin_stored_message(encoder, message) : 0;
+    bool is_first = written == 0;
+    for (unsigned i = written; i < descriptor->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &descriptor->fields[i];
         if (is_other_oneof_member(field, message) || is_empty_buttons(field, message) ||
             is_absent_permissions(field, message)) {
             continue;
         }
-        if (!encoder->is_text_form || !encode_as_text(field, message, is_first, encoder->out)) {
-            append_name(encoder->out, field->name, encoder->names == JSON_NAMES_CAMEL, is_first);
-            encode_field(encoder, field, message);
-        }
+        append_name(encoder->out, field->name, encoder->names == JSON_NAMES_CAMEL, is_first);
+        encode_field(encoder, field, message);
         is_first = false;
         if (encoder->names == JSON_NAMES_GO && strchr(field->name, '_') != NULL) {
             append_name(encoder->out, field->name, true, false);

@@ -80,10 +80,32 @@ static void test_every_text_form_has_all_members_of_its_plain_form(void **state)
     }
 }
 
+/* The encoder does not know a copy of the descriptor, and so takes its general path. */
+static void test_the_fast_path_for_messages_writes_the_same_bytes(void **state)
+{
+    const ProtobufCMessageDescriptor copy = raftogram__v1__stored_message__descriptor;
+    struct random random;
+    random_seed(&random, 1);
+    for (int round = 0; round < ROUNDS; round++) {
+        ProtobufCMessage *message =
+            random_message(&random, &raftogram__v1__stored_message__descriptor, 4, 0);
+        struct buf fast = {0};
+        struct buf general = {0};
+        json_encode(message, JSON_NAMES_CAMEL, &fast);
+        message->descriptor = &copy;
+        json_encode(message, JSON_NAMES_CAMEL, &general);
+        assert_string_equal(buf_text(&fast), buf_text(&general));
+        buf_finish(&fast);
+        buf_finish(&general);
+        protobuf_c_message_free_unpacked(message, NULL);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_every_text_form_has_all_members_of_its_plain_form),
+        cmocka_unit_test(test_the_fast_path_for_messages_writes_the_same_bytes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
