@@ -170,7 +170,7 @@ void notice_append_authors(struct dispatch *dispatch, const struct content *cont
 }
 
 void notice_append_text(struct dispatch *dispatch, const struct content *content, bool is_for_guest,
-                        size_t size_max, struct buf *out)
+                        size_t size_max, size_t source_bytes_max, struct buf *out)
 {
     const struct message *message = content->original;
     struct mentions mentions = {
@@ -181,12 +181,16 @@ void notice_append_text(struct dispatch *dispatch, const struct content *content
     }
     const struct plain_options options = {size_max, append_mention, &mentions, NULL};
     struct buf plain = {0};
-    plain_append(content_text(content), &options, &plain);
+    const struct bytes source = content_text(content);
+    const bool is_cut = source.size > source_bytes_max;
+    plain_append((struct bytes){source.data, is_cut ? source_bytes_max : source.size}, &options,
+                 &plain);
     const struct bytes text = text_trim(buf_bytes(&plain));
     struct bytes files = message_files(message);
     struct message_file file;
     if (text.size > 0) {
         buf_append(out, text.data, text.size);
+        buf_append_text(out, is_cut ? NOTICE_ELLIPSIS : "");
     } else if (message_files_next(&files, &file)) {
         append_name(out, file.name);
     } else {

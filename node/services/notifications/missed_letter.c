@@ -13,6 +13,8 @@
 /* Gmail clips a mail beyond about 100 KB, and escaping can make a text six times as long.
  * Half of this is shared among the texts. */
 #define QUOTED_BYTES_MAX (32u << 10)
+/* The markup that is converted for one mail. Its authors choose the cost, and other mails wait. */
+#define SOURCE_BYTES_MAX (128u << 10)
 
 struct letter {
     struct dispatch *dispatch;
@@ -90,7 +92,7 @@ static bool add_message(struct letter *letter, const struct missed_message *mess
     notice_append_fragment(&digest->channels[message->channel].info, message->content.original,
                            &letter->url);
     notice_append_text(letter->dispatch, &message->content, letter->is_for_guest, size_max,
-                       &letter->text);
+                       SOURCE_BYTES_MAX / digest->count, &letter->text);
     notice_cut(&letter->text, size_max);
     letter->quoted_bytes += letter->title.size + letter->url.size + letter->text.size;
     const bool fits = letter->quoted_bytes <= QUOTED_BYTES_MAX;

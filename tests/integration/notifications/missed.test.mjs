@@ -66,6 +66,15 @@ describe('missed messages', needsRelay(), () => {
     assert.ok(mail.html.includes(`href="${PUBLIC_URL}#${open}/1"`));
   });
 
+  test('a mail converts a limited amount of text, and marks where it has stopped', async () => {
+    const lou = await mailing.person('lou');
+    const channelId = await mailing.channel(lou);
+    const mail = await held(lou, async () => {
+      for (let i = 0; i < 4; i++) await mailing.send(channelId, `@lou w-read${'\x02'.repeat(40000)} w-beyond`);
+    });
+    assert.deepEqual(mail.text.match(/\bw-\S+/g), Array(4).fill('w-read…'));
+  });
+
   test('nobody is mailed who is online, quiet, unsubscribed or disabled, or whose address is not proven; a guest is', async () => {
     const people = await Promise.all(['online', 'quiet', 'off', 'disabled'].map((id) => mailing.person(id)));
     people.push(await mailing.person('unproven', { roles: ['person'], isMailed: false }));
