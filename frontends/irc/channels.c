@@ -474,6 +474,7 @@ static void run_delivery(struct net_task *task)
     struct irc_channel *channel = source != NULL ? channel_of(source) : NULL;
     if (!client->is_closing && channel != NULL) {
         deliver(channel);
+        irc_poll(client); /* a command may wait for its echo, also while the socket is full */
     } else if (!client->is_closing) {
         net_wake(client->net); /* its channel has gone, and the page must be released */
     }
