@@ -430,9 +430,12 @@ describe('WebSocket', () => {
       const payload = Buffer.alloc(60000, 1).toString('base64');
       for (let i = 0; i < 12; i++) await client.call('SendMessage', { channelId: 'unread', payload });
       const raw = await RawSocket.upgraded(follower.http);
+      const read = (id) => raw.write(frame(OPCODE.text, JSON.stringify({ jsonrpc: '2.0', id, method: 'ReadHistory', params: { channelId: 'unread' } })));
+      read('first'); // until a response was large, 32 reads may run at once
+      await until('the first answer', () => raw.texts.some((item) => item.result));
       raw.socket.pause();
       const taken = await counter(follower, 'raftogram_websocket_frames_received_total');
-      for (let i = 0; i < 200; i++) raw.write(frame(OPCODE.text, JSON.stringify({ jsonrpc: '2.0', id: i, method: 'ReadHistory', params: { channelId: 'unread' } })));
+      for (let i = 0; i < 200; i++) read(i);
       await until('the first calls', async () => await taken() > 0);
       // It takes time to see that no more of them run at once, and that it does not read on.
       for (const end = Date.now() + 1000; Date.now() < end; await delay(20)) {
@@ -441,7 +444,7 @@ describe('WebSocket', () => {
       }
       assert.ok(await taken() < 200, 'all calls were taken');
       raw.socket.resume();
-      await until('all answers', () => raw.texts.filter((item) => item.result).length === 200, { timeout: 60000, every: 500 });
+      await until('all answers', () => raw.texts.filter((item) => item.result).length === 201, { timeout: 60000, every: 500 });
       raw.destroy();
     });
 
