@@ -752,10 +752,11 @@ export interface Methods {
     isGuest?: boolean }, { userId: string; created: boolean; isErased: boolean }];
   ImportChannel: [{ sourceKey?: string; kind?: 'PUBLIC' | 'PRIVATE' | 'DIRECT'; channelId?: string; name?: string;
     topic?: string; memberIds?: ReadonlyArray<string>; isArchived?: boolean; oldestUnixMs?: string | number;
-    messageCount?: string | number; messageBytes?: string | number; dryRun?: boolean }, { channelId: string;
-    kind: 'PUBLIC' | 'PRIVATE' | 'DIRECT'; created: boolean; isDeleted: boolean; refusedMemberCount: number;
-    maxPayloadBytes: number; maxFileBytes: string; isComplete: boolean; webUrl: string; fileQuotaBytes: string;
-    storedFileBytes: string; isTrashed: boolean; isMadePrivate: boolean; privateChannelId: string }];
+    messageCount?: string | number; messageBytes?: string | number; dryRun?: boolean; createdIndex?: string | number },
+    { channelId: string; kind: 'PUBLIC' | 'PRIVATE' | 'DIRECT'; created: boolean; isDeleted: boolean;
+    refusedMemberCount: number; maxPayloadBytes: number; maxFileBytes: string; isComplete: boolean; webUrl: string;
+    fileQuotaBytes: string; storedFileBytes: string; isTrashed: boolean; isMadePrivate: boolean;
+    privateChannelId: string }];
   ImportMessages: [{ channelId?: string; messages?: ReadonlyArray<{ sourceKey?: string; authorId?: string;
     timestampUnixMs?: string | number; payload?: string; parentKey?: string; alsoInChannel?: boolean;
     mentioned?: { userIds?: ReadonlyArray<string>; isEveryone?: boolean; isHere?: boolean;

@@ -325,12 +325,15 @@ type ImportChannelRequest struct {
 	// Once people have used a private channel here, a new member needs a caller with `conversations: [manage]`, and is
 	// added as by AddChannelMembers: with JOINED, and without the earlier messages.
 	// The caller is never added to a private channel that has any message.
-	MemberIds     []string `protobuf:"bytes,6,rep,name=member_ids,json=memberIds,proto3" json:"member_ids,omitempty"`
-	IsArchived    bool     `protobuf:"varint,7,opt,name=is_archived,json=isArchived,proto3" json:"is_archived,omitempty"`         // archives a channel that the import has created, once, unless people have written there
-	OldestUnixMs  int64    `protobuf:"varint,8,opt,name=oldest_unix_ms,json=oldestUnixMs,proto3" json:"oldest_unix_ms,omitempty"` // of the history that will follow; 0: there is none
-	MessageCount  uint64   `protobuf:"varint,9,opt,name=message_count,json=messageCount,proto3" json:"message_count,omitempty"`   // of that history, with replies and reactions
-	MessageBytes  uint64   `protobuf:"varint,10,opt,name=message_bytes,json=messageBytes,proto3" json:"message_bytes,omitempty"`  // their payloads and files
-	DryRun        bool     `protobuf:"varint,11,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`                    // as for ImportUser. Members need not exist yet.
+	MemberIds    []string `protobuf:"bytes,6,rep,name=member_ids,json=memberIds,proto3" json:"member_ids,omitempty"`
+	IsArchived   bool     `protobuf:"varint,7,opt,name=is_archived,json=isArchived,proto3" json:"is_archived,omitempty"`         // archives a channel that the import has created, once, unless people have written there
+	OldestUnixMs int64    `protobuf:"varint,8,opt,name=oldest_unix_ms,json=oldestUnixMs,proto3" json:"oldest_unix_ms,omitempty"` // of the history that will follow; 0: there is none
+	MessageCount uint64   `protobuf:"varint,9,opt,name=message_count,json=messageCount,proto3" json:"message_count,omitempty"`   // of that history, with replies and reactions
+	MessageBytes uint64   `protobuf:"varint,10,opt,name=message_bytes,json=messageBytes,proto3" json:"message_bytes,omitempty"`  // their payloads and files
+	DryRun       bool     `protobuf:"varint,11,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`                    // as for ImportUser. Members need not exist yet.
+	// Only in a dry run, for a channel from a backup: the log index at which it was created. Then is_made_private and
+	// private_channel_id are about that channel, even if its id has been created again.
+	CreatedIndex  uint64 `protobuf:"varint,12,opt,name=created_index,json=createdIndex,proto3" json:"created_index,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -440,6 +443,13 @@ func (x *ImportChannelRequest) GetDryRun() bool {
 		return x.DryRun
 	}
 	return false
+}
+
+func (x *ImportChannelRequest) GetCreatedIndex() uint64 {
+	if x != nil {
+		return x.CreatedIndex
+	}
+	return 0
 }
 
 type ImportChannelResponse struct {
@@ -1149,7 +1159,7 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\x12ImportUserResponse\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12\x18\n" +
 	"\acreated\x18\x02 \x01(\bR\acreated\x12\x1b\n" +
-	"\tis_erased\x18\x03 \x01(\bR\bisErased\"\xb1\x03\n" +
+	"\tis_erased\x18\x03 \x01(\bR\bisErased\"\xd6\x03\n" +
 	"\x14ImportChannelRequest\x12\x1d\n" +
 	"\n" +
 	"source_key\x18\x01 \x01(\tR\tsourceKey\x12;\n" +
@@ -1166,7 +1176,8 @@ const file_raftogram_v1_import_proto_rawDesc = "" +
 	"\rmessage_count\x18\t \x01(\x04R\fmessageCount\x12#\n" +
 	"\rmessage_bytes\x18\n" +
 	" \x01(\x04R\fmessageBytes\x12\x17\n" +
-	"\adry_run\x18\v \x01(\bR\x06dryRun\"+\n" +
+	"\adry_run\x18\v \x01(\bR\x06dryRun\x12#\n" +
+	"\rcreated_index\x18\f \x01(\x04R\fcreatedIndex\"+\n" +
 	"\x04Kind\x12\n" +
 	"\n" +
 	"\x06PUBLIC\x10\x00\x12\v\n" +

@@ -39,6 +39,7 @@ struct channel_reader {
     struct buf list;    /* a copy of a record, since views end with the next read */
     struct buf limited; /* see channel_facts */
     struct channel_facts facts;
+    struct channel_move move;
 };
 
 /* ---- the store. After an error, which ends the reading, nothing is found ---- */
@@ -235,7 +236,7 @@ static void read_members(struct channel_reader *reader, const uint8_t owner[ACCO
     if (conversation->kind == SOURCE_PUBLIC) {
         walk(reader, &account_record, RECORD_PREFIX(account_record), visit_account);
     } else if (reader->facts.was_public) {
-        struct bytes list = reader->query->member_ids;
+        struct bytes list = reader->move.member_ids;
         for (struct bytes id; account_list_next(&list, &id);) {
             const struct source_person *person = add_member(reader, id);
             conversation->creator = conversation->creator != NULL ? conversation->creator : person;
@@ -485,12 +486,20 @@ static void add_conversation(struct channel_reader *reader, const struct store_c
     reader->last_sequence = channel->state.last_sequence;
     reader->facts.has_own_rules =
         retention->max_messages != 0 || retention->max_bytes != 0 || retention->max_age_ms != 0;
+    const int rc = reader->facts.was_public
+                       ? query->find_move(query->context, reader->life, &reader->move)
+                       : 0;
+    if (rc != 0) {
+        reader_fail(reader->source, rc, "the reading was stopped");
+        return;
+    }
     struct buf key = {0};
     buf_printf(&key, "%016" PRIx64 "/%" PRIu64 "/%s", reader->backup.info.state_hash, reader->life,
                query->new_name);
     reader->conversation = reader_conversation(
         reader->source, buf_text(&key),
-        reader->facts.was_public && !query->has_become_private ? SOURCE_PUBLIC : SOURCE_PRIVATE);
+        reader->facts.was_public && !reader->move.has_become_private ? SOURCE_PUBLIC
+                                                                     : SOURCE_PRIVATE);
     reader_check_memory(reader->source, !buf_failed(&key));
     buf_finish(&key);
     if (reader->conversation != NULL) {

@@ -6,15 +6,20 @@
 
 #include <stdio.h>
 
+struct channel_move {
+    bool has_become_private;
+    struct bytes
+        member_ids; /* then its members: a list (chat/accounts/account.h), the owner first */
+};
+
 /* What to read, and what the cluster knows that the backup cannot. */
 struct channel_query {
     const char *channel_id;
     const char *new_name; /* from -rename, or "": part of the conversation's key */
-    /* A channel that is public in the backup is then private, with these members in place of its
-     * own: a list (chat/accounts/account.h), the owner first. */
-    bool has_become_private;
-    struct bytes member_ids;
-    /* Called once for each person. A result other than 0 ends the reading with that result. */
+    /* Called if the channel is public in the backup. A result other than 0 ends the reading with
+     * that result. */
+    int (*find_move)(void *context, uint64_t life, struct channel_move *out);
+    /* Called once for each person, with the same kind of result. */
     int (*find_erased)(void *context, const char *user_id, bool *out);
     void *context;
 };
@@ -23,7 +28,7 @@ struct channel_reader;
 
 /* Checks and reads the backup at `path`, which must outlive the reader. Erased people, and all that
  * is theirs, are left out. Errors: ERR_NOT_FOUND (no such channel), ERR_INVALID (a direct one),
- * those of backup_open(), find_erased's. */
+ * those of backup_open(), those of the query's functions. */
 int channel_reader_open(const char *path, const struct channel_query *query,
                         struct channel_reader **out, struct source **source,
                         struct export_error *error);

@@ -66,13 +66,15 @@ static int find_erased(void *context, const char *id, bool *out)
                                                                                      : ERR_NOMEM;
 }
 
-/* Finds what has a public id now. `*out` is NULL if no public channel can have it. */
-static int probe_id(struct importer *importer, const char *id,
+/* Finds what has a public id now, or what became of a `life` of it unless that is 0. `*out` is NULL
+ * if no public channel can have it. */
+static int probe_id(struct importer *importer, const char *id, uint64_t life,
                     Raftogram__V1__ImportChannelResponse **out)
 {
     Raftogram__V1__ImportChannelRequest request = RAFTOGRAM__V1__IMPORT_CHANNEL_REQUEST__INIT;
     request.source_key = field_of_text(UNUSED_KEY);
     request.channel_id = field_of_text(id);
+    request.created_index = life;
     request.dry_run = true;
     struct answer refusal;
     const struct cluster_call call = {
@@ -137,11 +139,13 @@ static int add_caller(struct comeback *comeback)
     return code;
 }
 
-/* The former id of a channel that was made private stays reserved, also after its deletion. */
-static int find_move(struct comeback *comeback, const char *id)
+/* The cluster remembers a move after the channel's deletion, and after its id is created again. */
+static int find_move(void *context, uint64_t life, struct channel_move *out)
 {
+    struct comeback *comeback = context;
     Raftogram__V1__ImportChannelResponse *response = NULL;
-    int code = probe_id(comeback->importer, id, &response);
+    int code =
+        probe_id(comeback->importer, comeback->importer->arguments->channel, life, &response);
     comeback->has_become_private = response != NULL && response->is_made_private;
     if (comeback->has_become_private && response->private_channel_id[0] != '\0') {
         code = list_present_members(comeback, response->private_channel_id);
@@ -150,7 +154,10 @@ static int find_move(struct comeback *comeback, const char *id)
         code = add_caller(comeback);
     }
     raftogram__v1__import_channel_response__free_unpacked(response, NULL);
-    return code == 0 && buf_failed(&comeback->members) ? importer_fail_without_memory() : code;
+    comeback->code =
+        code == 0 && buf_failed(&comeback->members) ? importer_fail_without_memory() : code;
+    *out = (struct channel_move){comeback->has_become_private, buf_bytes(&comeback->members)};
+    return comeback->code == 0 ? 0 : ERR_CLOSED;
 }
 
 int comeback_open(struct importer *importer, const char *path)
@@ -164,18 +171,13 @@ int comeback_open(struct importer *importer, const char *path)
         return importer_fail_without_memory();
     }
     comeback->importer = importer;
-    int code = find_move(comeback, arguments->channel);
-    if (code != 0) {
-        return code;
-    }
     struct bytes old;
     const struct channel_query query = {
         .channel_id = arguments->channel,
         .new_name = arguments->renames.count > 0
                         ? importer_split_mapping(arguments->renames.values[0], &old)
                         : "",
-        .has_become_private = comeback->has_become_private,
-        .member_ids = buf_bytes(&comeback->members),
+        .find_move = find_move,
         .find_erased = find_erased,
         .context = comeback,
     };
@@ -230,7 +232,7 @@ static int check_id(struct importer *importer)
     const char *new_name = importer->channels[0].new_name;
     const char *id = new_name != NULL ? new_name : conversation->name;
     Raftogram__V1__ImportChannelResponse *response = NULL;
-    int code = probe_id(importer, id, &response);
+    int code = probe_id(importer, id, 0, &response);
     if (code == 0 && (response == NULL || !response->created)) {
         struct answer refusal = {.reason = "CHANNEL_EXISTS"};
         (void)snprintf(refusal.message, sizeof(refusal.message), "%.256s %s", id,

@@ -257,6 +257,26 @@ int chat_preview_import_channel(struct chat *chat, const struct command *command
     return reading.rc;
 }
 
+int chat_preview_earlier_life(struct chat *chat, const struct command *command, uint64_t life,
+                              struct import_channel_preview *preview)
+{
+    uint64_t first_life = 0;
+    int rc;
+    if (preview->private_id[0] != '\0') {
+        /* After a second move, the tombstone leads to another channel, with other members. */
+        struct channel_info moved;
+        rc = chat_find_private(chat, bytes_of_text(preview->private_id), NULL, &moved);
+        first_life = rc == 0 ? moved.number : UINT64_MAX;
+    } else {
+        rc = chat_find_first_life(chat, command->channel_id, &first_life);
+    }
+    if (life < first_life) {
+        *preview = (struct import_channel_preview){
+            .outcome = COMMAND_OK, .result.skip = IMPORT_SKIPS_MADE_PRIVATE, .is_complete = true};
+    }
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
 /* ---- messages ---- */
 
 static int find_id(struct chat *chat, uint64_t channel_number,

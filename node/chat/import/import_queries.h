@@ -27,6 +27,9 @@ struct import_channel_preview {
 };
 int chat_preview_import_channel(struct chat *chat, const struct command *command,
                                 struct import_channel_preview *out);
+/* Amends the preview if this earlier life of the command's public id was made private. */
+int chat_preview_earlier_life(struct chat *chat, const struct command *command, uint64_t life,
+                              struct import_channel_preview *preview);
 
 /* A channel that takes imports, for the look-ups below. */
 struct import_lookup {

@@ -181,12 +181,17 @@ static void respond(struct work *work, const struct import_channel_preview *chan
 static void run_dry(struct reader_job *job, struct reader *reader)
 {
     struct work *work = CONTAINER_OF(job, struct work, job);
+    const Request *request = (const void *)work->call->request;
     struct import_channel_preview preview = {0};
     struct command command;
     (void)reader;
     int rc = command_decode(buf_bytes(&work->command), &command);
     command.timestamp_ms = clock_wall_ms(clock_system());
     rc = rc == 0 ? chat_preview_import_channel(work->dispatch->chat, &command, &preview) : rc;
+    if (rc == 0 && request->created_index != 0) {
+        rc = chat_preview_earlier_life(work->dispatch->chat, &command, request->created_index,
+                                       &preview);
+    }
     struct file_usage files = {0};
     rc = rc == 0 ? chat_get_file_usage(work->dispatch->chat, &files) : rc;
     if (rc != 0) {

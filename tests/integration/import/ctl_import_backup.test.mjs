@@ -184,6 +184,15 @@ test('a channel that has become private gets its present members, or else the ca
   await expect(path, 'trashed', ['boss']);
   await by('chief', 'DeleteChannel', { channelId: moved });
   await expect(path, 'deleted', ['boss']);
+
+  // The next channel with that id is another one, whether it stays public or not.
+  await create('open', 'bob');
+  await expect(path, 'reused', ['boss']);
+  const later = await save();
+  assert.equal((await bring(later, 'open', ['-rename', 'open=successor'])).channelId, 'successor');
+  await by('chief', 'MakeChannelPrivate', { channelId: 'open', memberIds: ['bob'] });
+  await expect(path, 'first-move', ['boss']);
+  await expect(later, 'second-move', ['bob', 'chief']);
 });
 
 test('a guest gets the channel only if they had it as a guest', async () => {

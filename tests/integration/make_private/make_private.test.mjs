@@ -149,6 +149,19 @@ test('only members learn the new id, on every protocol and from a follower', asy
   assert.equal((await team.grpc(follower, bob, 'CreateChannel', { channelId })).created, true);
 });
 
+test('a node that lags creates a former id again, also for a JWT and after a second move', async () => {
+  const channelId = 'lagging';
+  await create(channelId);
+  for (const who of [bob, bearer(team.issuer.token('outsider', ['keeper']))]) {
+    await team.grpc(follower, who, 'ListChannels');
+    await follower.process.pause();
+    await team.call(ann, 'DeleteChannel', { channelId: await hide(channelId) });
+    const creation = team.grpc(follower, who, 'CreateChannel', { channelId });
+    follower.process.resume();
+    assert.equal((await creation).created, true);
+  }
+});
+
 test('open streams lead members to the new id, and end for the others as at a deletion', async (t) => {
   await create('live');
   await say(ann, 'live', '@eve before');

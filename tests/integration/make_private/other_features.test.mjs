@@ -1,11 +1,12 @@
 // MakeChannelPrivate with guests, policies, the trash, imports, erasure, large channels and raftogramctl, on one node.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
-import { BUILD, ROOT, until } from '../lib/cluster.mjs';
+import { BUILD, ROOT, runDaemon, until } from '../lib/cluster.mjs';
 import { base64, openStream, textOf } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { download, upload } from '../lib/files.mjs';
@@ -200,4 +201,30 @@ test('a holder of manage creates a former id again once its channel is deleted, 
   await until('the new message alone', async () => (await team.call(bob, 'SearchMessages', { query: 'walrus' })).hits.length === 1);
   assert.deepEqual(await history(bob, (await hide(channelId)).channelId), ['new walrus']);
   assert.equal(await outcomeOf(byWarden('CreateChannel')), RESERVED);
+});
+
+test('former ids, reused or not, survive a salvage and a restore', async () => {
+  const { cluster } = team;
+  const keeper = bearer(team.issuer.token('outsider', ['keeper']));
+  for (const channelId of ['reused', 'reserved']) {
+    await create(channelId);
+    await say(ann, channelId, 'old @bob');
+    await team.call(ann, 'DeleteChannel', { channelId: (await hide(channelId)).channelId });
+  }
+  await create('reused');
+  await say(keeper, 'reused', 'new @bob');
+  await cluster.stopNode(0);
+  cluster.closeClients();
+  const backup = join(cluster.dir, 'salvaged');
+  assert.equal((await runDaemon(['-config', node.configPath, '-salvage', backup, '-skip-damaged'])).code, 0);
+  await ctl(['backup', 'verify', backup]);
+  rmSync(node.dataDir, { recursive: true });
+  assert.equal((await runDaemon(['-config', node.configPath, '-restore', backup])).code, 0);
+  cluster.startAll();
+  await cluster.ready(await cluster.leader());
+
+  assert.equal(await outcomeOf(team.call(team.operator, 'CreateChannel', { channelId: 'reserved' })), 'ALREADY_EXISTS CHANNEL_ID_RESERVED');
+  await team.call(keeper, 'CreateChannel', { channelId: 'reserved' });
+  assert.equal((await say(keeper, 'reserved', 'new @bob')).sequence, '2');
+  for (const channelId of ['reused', 'reserved']) assert.deepEqual(await history(keeper, channelId), ['new @bob']);
 });

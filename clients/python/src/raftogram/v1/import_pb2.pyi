@@ -133,6 +133,7 @@ class ImportChannelRequest(_message.Message):
     MESSAGE_COUNT_FIELD_NUMBER: _builtins.int
     MESSAGE_BYTES_FIELD_NUMBER: _builtins.int
     DRY_RUN_FIELD_NUMBER: _builtins.int
+    CREATED_INDEX_FIELD_NUMBER: _builtins.int
     source_key: _builtins.str
     kind: Global___ImportChannelRequest.Kind.ValueType
     channel_id: _builtins.str
@@ -151,6 +152,10 @@ class ImportChannelRequest(_message.Message):
     """their payloads and files"""
     dry_run: _builtins.bool
     """as for ImportUser. Members need not exist yet."""
+    created_index: _builtins.int
+    """Only in a dry run, for a channel from a backup: the log index at which it was created. Then is_made_private and
+    private_channel_id are about that channel, even if its id has been created again.
+    """
     @_builtins.property
     def member_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """Accounts: at most 250 in a call, so call again for more. DIRECT needs all its 1 to 9 people, and PRIVATE at least
@@ -176,10 +181,11 @@ class ImportChannelRequest(_message.Message):
         message_count: _builtins.int = ...,
         message_bytes: _builtins.int = ...,
         dry_run: _builtins.bool = ...,
+        created_index: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "dry_run", b"dry_run", "is_archived", b"is_archived", "kind", b"kind", "member_ids", b"member_ids", "message_bytes", b"message_bytes", "message_count", b"message_count", "name", b"name", "oldest_unix_ms", b"oldest_unix_ms", "source_key", b"source_key", "topic", b"topic"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "created_index", b"created_index", "dry_run", b"dry_run", "is_archived", b"is_archived", "kind", b"kind", "member_ids", b"member_ids", "message_bytes", b"message_bytes", "message_count", b"message_count", "name", b"name", "oldest_unix_ms", b"oldest_unix_ms", "source_key", b"source_key", "topic", b"topic"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
