@@ -133,8 +133,7 @@ int contacts_list(const struct work *work, struct contact_page *page)
 
 /* ---- certain ones ---- */
 
-/* Returns 0 if the person is in the channel. */
-static int find_in(struct chat *chat, const struct channel_info *channel, struct bytes id)
+int contacts_find_in(struct chat *chat, const struct channel_info *channel, struct bytes id)
 {
     if (channel_is_private(channel)) {
         uint8_t subject[ACCOUNT_KEY_BYTES];
@@ -155,7 +154,8 @@ static int sort_out(const struct work *work, const struct channel_info *channel,
     for (size_t i = *found_count; i < count; i++) {
         char *id = ids[i];
         int rc = strcmp(id, work->call->caller.principal->subject) == 0 ? 0 : ERR_NOT_FOUND;
-        rc = channel != NULL ? find_in(work->dispatch->chat, channel, bytes_of_text(id)) : rc;
+        rc = channel != NULL ? contacts_find_in(work->dispatch->chat, channel, bytes_of_text(id))
+                             : rc;
         if (rc == 0) {
             ids[i] = ids[*found_count];
             ids[(*found_count)++] = id;

@@ -56,10 +56,12 @@ void notice_append_title(struct dispatch *dispatch, const struct channel_info *c
 void notice_append_authors(struct dispatch *dispatch, const struct content *content,
                            struct buf *out);
 /* The current text without its markup, or else a file's name. It may exceed `size_max`, beyond
- * which the caller cuts it. A guest may not know whom it mentions, and gets their ids.
+ * which the caller cuts it. `guest_channel` is the message's channel if the text is for a guest,
+ * or else NULL: mentions of people who are not in it stay ids.
  * Only the first `source_bytes_max` of the message are read. */
-void notice_append_text(struct dispatch *dispatch, const struct content *content, bool is_for_guest,
-                        size_t size_max, size_t source_bytes_max, struct buf *out);
+void notice_append_text(struct dispatch *dispatch, const struct content *content,
+                        const struct channel_info *guest_channel, size_t size_max,
+                        size_t source_bytes_max, struct buf *out);
 /* The fragment of the web UI's address that leads to the message, with its "#". */
 void notice_append_fragment(const struct channel_info *channel, const struct message *message,
                             struct buf *out);

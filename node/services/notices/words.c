@@ -8,6 +8,7 @@
 #include "fetch/fetch.h"
 #include "markup/plain.h"
 #include "services/accounts/accounts.h"
+#include "services/guests/guests.h"
 #include "services/notices/notices.h"
 
 #include <ctype.h>
@@ -133,6 +134,7 @@ struct mentions {
     struct dispatch *dispatch;
     struct bytes ids;
     size_t size_max;
+    const struct channel_info *guest_channel;
 };
 
 static bool append_mention(void *context, struct bytes written, struct buf *out)
@@ -142,6 +144,10 @@ static bool append_mention(void *context, struct bytes written, struct buf *out)
     /* Far beyond the cut, a name is not worth a lookup. */
     for (struct bytes id; out->size / 2 <= mentions->size_max && account_list_next(&ids, &id);) {
         if (id.size == written.size && strncasecmp(id.data, written.data, id.size) == 0) {
+            if (mentions->guest_channel != NULL &&
+                contacts_find_in(mentions->dispatch->chat, mentions->guest_channel, id) != 0) {
+                return false;
+            }
             struct buf name = {0};
             append_person(mentions->dispatch, &name, id);
             const char *text = buf_text(&name);
@@ -169,16 +175,14 @@ void notice_append_authors(struct dispatch *dispatch, const struct content *cont
     }
 }
 
-void notice_append_text(struct dispatch *dispatch, const struct content *content, bool is_for_guest,
-                        size_t size_max, size_t source_bytes_max, struct buf *out)
+void notice_append_text(struct dispatch *dispatch, const struct content *content,
+                        const struct channel_info *guest_channel, size_t size_max,
+                        size_t source_bytes_max, struct buf *out)
 {
     const struct message *message = content->original;
     struct mentions mentions = {
         dispatch, message_mentions(content->edit != NULL ? content->edit : message).user_ids,
-        size_max};
-    if (is_for_guest) {
-        mentions.ids = (struct bytes){0};
-    }
+        size_max, guest_channel};
     const struct plain_options options = {size_max, append_mention, &mentions, NULL};
     struct buf plain = {0};
     const struct bytes source = content_text(content);

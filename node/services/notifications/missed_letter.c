@@ -86,13 +86,13 @@ static void append_heading(struct letter *letter, const struct missed_message *m
 static bool add_message(struct letter *letter, const struct missed_message *message)
 {
     const struct missed_digest *digest = letter->digest;
+    const struct channel_info *channel = &digest->channels[message->channel].info;
     const size_t size_max = QUOTED_BYTES_MAX / 2 / digest->count;
     append_heading(letter, message);
     buf_append_text(&letter->url, letter->dispatch->options.public_url);
-    notice_append_fragment(&digest->channels[message->channel].info, message->content.original,
-                           &letter->url);
-    notice_append_text(letter->dispatch, &message->content, letter->is_for_guest, size_max,
-                       SOURCE_BYTES_MAX / digest->count, &letter->text);
+    notice_append_fragment(channel, message->content.original, &letter->url);
+    notice_append_text(letter->dispatch, &message->content, letter->is_for_guest ? channel : NULL,
+                       size_max, SOURCE_BYTES_MAX / digest->count, &letter->text);
     notice_cut(&letter->text, size_max);
     letter->quoted_bytes += letter->title.size + letter->url.size + letter->text.size;
     const bool fits = letter->quoted_bytes <= QUOTED_BYTES_MAX;

@@ -53,8 +53,9 @@ void push_content_make(struct dispatch *dispatch, const struct push_choice *choi
     if (includes_text && !is_test) {
         notice_append_authors(dispatch, &choice->content, &text);
         buf_append_text(&text, ": ");
-        notice_append_text(dispatch, &choice->content, choice->is_for_guest, BODY_BYTES_MAX,
-                           SIZE_MAX, &text);
+        notice_append_text(dispatch, &choice->content,
+                           choice->is_for_guest ? &choice->channel : NULL, BODY_BYTES_MAX, SIZE_MAX,
+                           &text);
     } else {
         buf_append_text(&text,
                         is_test ? "Notifications reach this device." : "Open it to read it.");

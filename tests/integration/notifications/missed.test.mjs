@@ -75,6 +75,17 @@ describe('missed messages', needsRelay(), () => {
     assert.deepEqual(mail.text.match(/\bw-\S+/g), Array(4).fill('w-read…'));
   });
 
+  test('a guest is told the name of somebody who is mentioned only if they are in the channel', async () => {
+    const people = await Promise.all(['near', 'far'].map((id) => mailing.person(id)));
+    for (const { id, call } of people) await call('SetProfile', { displayName: `Dr ${id}` });
+    const channelId = await mailing.channel(people[0]);
+    const guest = await mailing.person('caller', { isGuest: true, channelIds: [channelId] });
+    await mailing.send(channelId, '@caller ask @near or @far');
+    const mail = await guest.next();
+    assert.match(mail.text, /ask @Dr near or @far/);
+    assert.doesNotMatch(JSON.stringify(mail), /Dr far/);
+  });
+
   test('nobody is mailed who is online, quiet, unsubscribed or disabled, or whose address is not proven; a guest is', async () => {
     const people = await Promise.all(['online', 'quiet', 'off', 'disabled'].map((id) => mailing.person(id)));
     people.push(await mailing.person('unproven', { roles: ['person'], isMailed: false }));

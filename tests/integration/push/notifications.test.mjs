@@ -176,12 +176,12 @@ test('nothing is sent of what was read, deleted or put out of reach during the d
   assert.deepEqual(await pushing.settle(guest), []);
 });
 
-test('a guest is not told the names of those who are mentioned', async () => {
+test('a guest is told the name of somebody who is mentioned only if they are in the channel', async () => {
   const gia = await pushing.person('gia');
   await pushing.team.call(await pushing.team.join('boss'), 'SetProfile', { displayName: 'Dr Boss' });
   await pushing.team.call(pushing.team.root, 'SetGuest', { userId: 'gia', isGuest: true });
-  await pushing.send(await openDirect('gia'), 'ask @boss');
-  assert.equal((await next(gia)).json.body, 'Ann Lee: ask @boss');
+  await pushing.send(await openDirect('gia'), 'ask @boss or @ann');
+  assert.equal((await next(gia)).json.body, 'Ann Lee: ask @boss or @Ann Lee');
 });
 
 test('a quiet person is not notified', async () => {
