@@ -42,13 +42,14 @@ bool items_is_erased(struct record_access *records, const struct reader_key *rea
 
 void items_tell_reader(const struct attended *at, const struct reader_key *reader)
 {
-    /* A former member still follows threads, so a private channel is named for the watcher's check.
-     */
-    const struct bytes id =
-        conversation_is_marked(at->stored_id) ? at->stored_id : (struct bytes){0};
-    channel_news_add(
-        &at->records->chat->news,
-        (struct channel_news_item){.stored_id = id, .subject = reader->bytes, .inbox = NEWS_INBOX});
+    /* A former member still follows threads, so the channel is named for the watcher's check. But
+     * long public ids must not overflow the list, which would end every watch. */
+    struct channel_news *news = &at->records->chat->news;
+    const bool is_named = at->stored_id.size <= sizeof(struct private_id) ||
+                          news->items.size < CHANNEL_NEWS_BYTES_MAX / 8;
+    const struct bytes id = is_named ? at->stored_id : (struct bytes){0};
+    channel_news_add(news, (struct channel_news_item){
+                               .stored_id = id, .subject = reader->bytes, .inbox = NEWS_INBOX});
 }
 
 void items_tell_channel(struct record_access *records, struct bytes stored_id, unsigned inbox)

@@ -105,8 +105,7 @@ struct bytes guests_limit_mentions(const struct attended *at, const struct comma
         !is_guest(records, message->author_id)) {
         return ids;
     }
-    /* Look-ups count as items, so that the messages of a batch share the limit. */
-    struct search search = {.records = records, .lookup_count = records->chat->applier.item_count};
+    struct search search = {.records = records};
     struct bytes id;
     for (struct bytes rest = ids;
          search.count < MESSAGE_MENTIONS_MAX && account_list_next(&rest, &id);) {
@@ -114,7 +113,8 @@ struct bytes guests_limit_mentions(const struct attended *at, const struct comma
     }
     search_in(&search, at);
     search_channels_of(&search, message->author_id);
-    records->chat->applier.item_count = search.lookup_count;
+    /* Look-ups count as items, so a batch with too many is refused. */
+    records->chat->applier.item_count += search.lookup_count;
     for (size_t next = 0; account_list_next(&ids, &id);) {
         if (next < search.count && bytes_equal(search.missing[next], id)) {
             next++;

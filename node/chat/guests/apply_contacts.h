@@ -5,7 +5,7 @@
 
 #include "chat/attention/apply_shared.h"
 
-/* Of one command, in the guest's other channels. Whoever is not found by then is no contact. */
+/* Of one message, in the guest's other channels. Whoever is not found by then is no contact. */
 #define GUEST_LOOKUPS_MAX 4096
 
 /* Returns the ids, a list (account.h), that the message may mention: all, unless it is a guest's.

@@ -155,15 +155,18 @@ static void note_inbox(struct watch *watch, enum channel_news_inbox news)
     }
 }
 
-/* A full inbox is sent after every count, which would show a former member when people write. They
- * have counted again at their removal, as have the members of a deleted channel. */
+/* A full inbox is sent after every count, which would show when people write in a hidden channel.
+ * Whoever has lost a channel has counted again then, as have the members of a deleted one. */
 static void note_inbox_of(struct watch *watch, struct bytes stored_id, enum channel_news_inbox news)
 {
     struct chat *chat = watch->subscription->reader->dispatch->chat;
     struct channel_info channel;
-    if (!conversation_is_marked(stored_id) ||
-        (!watch->inbox.is_stale &&
-         channel_lister_find(chat, &watch->lister, stored_id, &channel) != ERR_NOT_FOUND)) {
+    const bool may_change =
+        conversation_is_marked(stored_id)
+            ? !watch->inbox.is_stale &&
+                  channel_lister_find(chat, &watch->lister, stored_id, &channel) != ERR_NOT_FOUND
+            : stored_id.size == 0 || may_know(&watch->lister, stored_id);
+    if (may_change) {
         note_inbox(watch, news);
     }
 }
@@ -183,7 +186,8 @@ static void note(struct watch *watch, const struct channel_news_item *item)
         note_inbox_of(watch, item->stored_id, item->inbox);
         return;
     }
-    if (item->subject != NULL || item->may_be_gone) {
+    if ((item->subject != NULL || item->may_be_gone) &&
+        (conversation_is_marked(item->stored_id) || may_know(&watch->lister, item->stored_id))) {
         note_inbox(watch, item->subject != NULL ? NEWS_INBOX : NEWS_INBOX_LOSS);
     }
     if (watch->must_list && !item->may_be_gone) {

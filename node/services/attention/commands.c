@@ -37,8 +37,7 @@ const struct refusal_row attention_refusals[] = {
      "at most 100 channels can be defaults"},
     {COMMAND_TOO_MANY_ADDITIONS, DISPATCH_RESOURCE_EXHAUSTED, "TOO_MANY_ADDITIONS",
      "you have added one of these people to 50 channels or group chats in which they have read "
-     "nothing "
-     "since: wait until they have, or ask somebody else to add them"},
+     "nothing since: wait until they have, or ask somebody else to add them"},
     {COMMAND_TOO_MANY_ITEMS, DISPATCH_INVALID_ARGUMENT, DISPATCH_BATCH_TOO_LARGE,
      "the batch would change more than 16384 inbox items: send "
      "fewer mentions and replies at once"},

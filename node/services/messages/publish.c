@@ -298,6 +298,8 @@ static bool may_lack_access(struct dispatch_publish *publish,
 /* So many messages never make too many inbox items. */
 #define NAMING_MESSAGES_MAX (ATTENTION_ITEMS_MAX / MESSAGE_MENTIONS_MAX)
 static_assert(DISPATCH_PUBLISH_GROUP_MESSAGES_MAX <= NAMING_MESSAGES_MAX, "nor does a group");
+/* A guest's search for contacts counts as items too (chat/guests/apply_contacts.h). */
+#define GUEST_NAMING_MESSAGES_MAX 1
 
 /* The second sign is the first byte of a fullwidth at sign. */
 static bool may_name_anybody(const Raftogram__V1__SendMessageRequest *message)
@@ -317,7 +319,8 @@ static bool may_name_too_many(const struct dispatch_publish *publish, const stru
          i++) {
         *naming += may_name_anybody(frame->request->messages[i]);
     }
-    return *naming > NAMING_MESSAGES_MAX ||
+    const bool is_guest = principal_is_guest(publish->caller.caller.principal);
+    return *naming > (is_guest ? GUEST_NAMING_MESSAGES_MAX : NAMING_MESSAGES_MAX) ||
            (*naming > GROUP_NAMING_MESSAGES_MAX && chat_may_have_groups(publish->dispatch->chat));
 }
 

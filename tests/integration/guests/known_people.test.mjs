@@ -1,10 +1,11 @@
 // Whom a guest knows, and that nobody else and no other channel shows. The guest `gia` shares `shared` with ann, and a
 // private channel with cy. `left` has written in `shared` and left it, and she has never met `boss`.
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { after, before, test } from 'node:test';
 import { Team, callOn, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
-import { base64 } from '../lib/conversations.mjs';
+import { base64, openStream } from '../lib/conversations.mjs';
 import { exchange } from '../lib/http.mjs';
 import { IrcClient } from '../lib/irc.mjs';
 import { callTool } from '../lib/mcp.mjs';
@@ -119,6 +120,13 @@ test('a guest mentions only her contacts, also in an edit, a batch or a thread',
 });
 
 test('nothing in a hidden channel causes a frame, or changes a list', async (t) => {
+  // A full inbox is sent whenever it is counted. She has also written in a thread of `lost`.
+  await call('ann', 'CreateChannel', { channelId: 'lost' });
+  await call('ann', 'AddChannelMembers', { channelId: 'lost', userIds: ['gia'] });
+  const thread = { inThread: true, targetSequence: (await say('ann', 'lost', '@gia')).sequence };
+  await say('gia', 'lost', 'following', thread);
+  await call('ann', 'RemoveChannelMember', { channelId: 'lost', userId: 'gia' });
+  await call('ann', 'SendMessages', { messages: Array(100).fill({ channelId: 'shared', payload: base64('@gia') }) });
   const [ws, ann] = await Promise.all([WsClient.open(node.http), WsClient.open(node.http)]);
   t.after(() => { for (const { socket } of [ws, ann]) socket.terminate(); });
   const frames = [];
@@ -138,7 +146,21 @@ test('nothing in a hidden channel causes a frame, or changes a list', async (t) 
   await until('the lists', () => frames.filter(({ params }) => params.isComplete).length >= watches.length);
   await framesBefore('first marker');
   const listsBefore = await lists();
-  for (const channelId of ['hidden', secret]) {
+  // A marker's frame would include the count, so wait for two frames of another watcher instead.
+  const witness = await openStream(team, 'ws', node, users.ann, 'WatchChannels', {});
+  t.after(() => witness.close());
+  await witness.complete();
+  const settle = async () => {
+    for (const topic of [randomUUID(), randomUUID()]) {
+      await call('ann', 'SetTopic', { channelId: 'a', topic });
+      await witness.until(topic, () => JSON.stringify(witness.changes).includes(topic));
+    }
+    assert.deepEqual(frames, []);
+  };
+  await say('ann', 'lost', 'a reply', thread);
+  await settle();
+  await call('root', 'PurgeChannel', { channelId: 'lost', upToSequence: 3 });
+  for (const channelId of ['hidden', 'lost', secret]) {
     await callOn(ann, 'Subscribe', { channelId });
     const { sequence } = await say('ann', channelId, '@gia @channel');
     for (const more of [{ inThread: true }, { kind: 'EDIT' }, { kind: 'REACTION' }]) await say('ann', channelId, '@gia @here', { targetSequence: sequence, ...more });
@@ -147,6 +169,25 @@ test('nothing in a hidden channel causes a frame, or changes a list', async (t) 
       ['ArchiveChannel', { isArchived: true }], ['ArchiveChannel'], ['TrashChannel'], ['RestoreChannel'], ['DeleteChannel']]) await call('ann', method, { channelId, ...request });
   }
   for (const method of ['CreateChannel', 'MakeChannelPrivate']) await call('ann', method, { channelId: 'closing' });
+  await settle();
   assert.deepEqual(await lists(), listsBefore);
   assert.deepEqual(await framesBefore('second marker'), []);
+});
+
+test('a guest in many channels knows a colleague in the last one, in every message of a batch', async () => {
+  const ids = Array.from({ length: 100 }, (_, i) => `many${100 + i}`);
+  await Promise.all(ids.map(async (channelId) => {
+    await call('ann', 'CreateChannel', { channelId });
+    await call('ann', 'AddChannelMembers', { channelId, userIds: ['gia'] });
+  }));
+  // Private channels, such as the one with cy, are searched last.
+  const userIds = [...Array.from({ length: 998 }, (_, i) => `nemo${i}`), 'boss', 'cy'];
+  assert.deepEqual(await knownIds({ userIds }), ['cy']);
+  const [channelId] = ids;
+  /** @param {number} count */
+  const send = (count) => call('gia', 'SendMessages', { messages: Array(count).fill({ channelId, payload: base64('@boss @nemo @cy') }) });
+  await send(20);
+  const { messages } = await call('gia', 'ReadHistory', { channelId });
+  assert.deepEqual(messages.map(({ mentioned }) => mentioned?.userIds), Array(20).fill(['cy']));
+  assert.equal(await outcomeOf(send(100)), 'INVALID_ARGUMENT BATCH_TOO_LARGE');
 });
