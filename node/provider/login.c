@@ -33,6 +33,7 @@ struct login {
     struct buf userinfo;
     bool has_awaited_keys;
     bool has_asked_userinfo;
+    bool misses_email; /* because of an outage of userinfo */
     struct auth_claims claims;
     char error[PROVIDER_ERROR_BYTES_MAX];
     provider_login_fn done;
@@ -133,9 +134,8 @@ static void on_userinfo(void *context, const struct fetch_response *response)
     }
     /* Without the address, a guest would get a member's account, which outlasts the outage. */
     const bool is_outage = response->rc != 0 || response->status == 429 || response->status >= 500;
-    const bool is_needed =
-        login->claims.lacks_configured || (is_outage && login->claims.lacks_requested_email);
-    if (login->userinfo.size > 0 || !is_needed) {
+    login->misses_email = is_outage && login->claims.lacks_requested_email;
+    if (login->userinfo.size > 0 || !login->claims.lacks_configured) {
         verify(login);
     } else if (response->rc != 0) {
         fail_to_reach(login, response->error);
@@ -188,6 +188,22 @@ static void log_no_roles(const struct login *login, const struct principal *pers
     }
 }
 
+static void note_missed_email(struct login *login)
+{
+    struct provider *provider = login->provider;
+    uint64_t suppressed = 0;
+    snprintf(login->error, sizeof(login->error),
+             "The identity provider cannot send your mail address now. Try again later.");
+    pthread_mutex_lock(&provider->lock);
+    bool is_logged = log_limit_passes(&provider->login_log, clock_monotonic_ns(clock_system()),
+                                      login->error, &suppressed);
+    pthread_mutex_unlock(&provider->lock);
+    if (is_logged) {
+        log_warn("provider", "userinfo is unavailable, so single sign-on creates no accounts",
+                 LOG_STR("event", "oidc_userinfo_failed"), LOG_U64("suppressed", suppressed));
+    }
+}
+
 static void verify(void *context)
 {
     struct login *login = context;
@@ -218,6 +234,9 @@ static void verify(void *context)
     } else {
         if (person->role_count == 0) {
             log_no_roles(login, person);
+        }
+        if (login->misses_email) {
+            note_missed_email(login);
         }
         end(login, 0, person, NULL);
     }

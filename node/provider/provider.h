@@ -89,7 +89,8 @@ struct provider_callback {
 
 /* With rc 0, `person` is the callee's, for principal_drop(). Otherwise `error` is a sentence for
  * the person, valid during the call, and rc is ERR_INVALID (this browser did not start the login),
- * ERR_ACCESS (refused), ERR_FULL (too many logins) or another error (try again later). */
+ * ERR_ACCESS (refused), ERR_FULL (too many logins) or another error (try again later).
+ * With rc 0, `error` is empty unless the person must not get a new account now. */
 typedef void (*provider_login_fn)(void *context, int rc, struct principal *person,
                                   const char *error);
 

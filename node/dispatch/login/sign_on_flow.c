@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/errors.h"
+#include "chat/accounts/account_queries.h"
 #include "dispatch/access/trail.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/login/account_status.h"
@@ -176,6 +177,17 @@ static bool check_confirmed(const struct step *step, const struct auth_profile *
     return is_confirmed;
 }
 
+static bool has_account(struct chat *chat, const struct auth_profile *profile)
+{
+    uint8_t hash[ACCOUNT_HASH_BYTES];
+    struct buf memory = {0};
+    struct account account;
+    account_status_hash_identity(profile->issuer, profile->sub, hash);
+    const int rc = chat_find_external(chat, hash, &memory, &account);
+    buf_finish(&memory);
+    return rc == 0;
+}
+
 static void on_identified(void *context, int rc, struct principal *person, const char *error)
 {
     struct step *step = context;
@@ -183,6 +195,11 @@ static void on_identified(void *context, int rc, struct principal *person, const
         principal_drop(person);
         free(step);
         return;
+    }
+    const bool needs_account = rc == 0 && error[0] != '\0' && !step->is_connection;
+    if (needs_account && !has_account(step->dispatch->chat, &person->profile)) {
+        principal_drop(person);
+        rc = ERR_IO;
     }
     if (rc == 0) {
         step->person = person;

@@ -312,9 +312,13 @@ describe('ways in', needsRelay(), () => {
     const claims = { sub: `sub-${userId}`, name: 'Guest', preferred_username: 'guest', roles };
     assert.equal(sessionOf(await new Browser(node, provider).logIn(claims, { email, email_verified: true })), undefined);
     assert.equal(await accessOf(register(code, userId)), 'guest');
+    const known = { ...claims, sub: 'known', preferred_username: 'known' };
+    await new Browser(node, provider).logIn(known, { email: 'known@example.com', email_verified: true });
     for (const status of [429, 503]) {
       provider.overrides['/userinfo'] = (response) => sendJson(response, {}, status);
       assert.equal((await new Browser(node, provider).logIn(claims)).token, undefined);
+      const session = sessionOf(await new Browser(node, provider).logIn(known));
+      assert.match(JSON.stringify(await own({ session }, 'WhoAmI')), /known@example/);
     }
     // This provider will never say more, so its people still log in.
     provider.overrides['/userinfo'] = (response) => sendJson(response, {}, 401);
