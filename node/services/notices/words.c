@@ -192,7 +192,7 @@ void notice_append_text(struct dispatch *dispatch, const struct content *content
     const struct bytes text = text_trim(buf_bytes(&plain));
     struct bytes files = message_files(message);
     struct message_file file;
-    if (text.size > 0) {
+    if (text.size > 0 || is_cut) {
         buf_append(out, text.data, text.size);
         buf_append_text(out, is_cut ? NOTICE_ELLIPSIS : "");
     } else if (message_files_next(&files, &file)) {

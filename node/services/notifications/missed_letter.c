@@ -25,6 +25,7 @@ struct letter {
     struct buf text;
     size_t quoted_bytes;
     bool is_for_guest;
+    bool has_cut_text;
     bool has_failed;
 };
 
@@ -88,15 +89,19 @@ static bool add_message(struct letter *letter, const struct missed_message *mess
     const struct missed_digest *digest = letter->digest;
     const struct channel_info *channel = &digest->channels[message->channel].info;
     const size_t size_max = QUOTED_BYTES_MAX / 2 / digest->count;
+    const size_t source_bytes_max = SOURCE_BYTES_MAX / digest->count;
     append_heading(letter, message);
     buf_append_text(&letter->url, letter->dispatch->options.public_url);
     notice_append_fragment(channel, message->content.original, &letter->url);
     notice_append_text(letter->dispatch, &message->content, letter->is_for_guest ? channel : NULL,
-                       size_max, SOURCE_BYTES_MAX / digest->count, &letter->text);
+                       size_max, source_bytes_max, &letter->text);
+    const size_t uncut_size = letter->text.size;
     notice_cut(&letter->text, size_max);
     letter->quoted_bytes += letter->title.size + letter->url.size + letter->text.size;
     const bool fits = letter->quoted_bytes <= QUOTED_BYTES_MAX;
     if (fits) {
+        letter->has_cut_text |= letter->text.size != uncut_size ||
+                                content_text(&message->content).size > source_bytes_max;
         mail_add_quote(letter->mail, buf_bytes(&letter->title), buf_text(&letter->url),
                        buf_bytes(&letter->text));
     }
@@ -116,6 +121,10 @@ static void add_body(struct letter *letter, bool includes_text)
     while (includes_text && shown < digest->count &&
            add_message(letter, &digest->messages[shown])) {
         shown++;
+    }
+    if (letter->has_cut_text) {
+        mail_add_paragraph(letter->mail,
+                           "Long messages are shortened. The chat has their full text.");
     }
     if (includes_text && (digest->has_more || shown < digest->count)) {
         mail_add_paragraph(letter->mail, "More messages are waiting in the chat.");

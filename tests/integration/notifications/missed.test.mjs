@@ -73,6 +73,7 @@ describe('missed messages', needsRelay(), () => {
       for (let i = 0; i < 4; i++) await mailing.send(channelId, `@lou w-read${'\x02'.repeat(40000)} w-beyond`);
     });
     assert.deepEqual(mail.text.match(/\bw-\S+/g), Array(4).fill('w-read…'));
+    assert.match(mail.text, /Long messages are shortened/);
   });
 
   test('a guest is told the name of somebody who is mentioned only if they are in the channel', async () => {
