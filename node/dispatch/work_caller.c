@@ -5,6 +5,7 @@
 #include "dispatch/login/account_status.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 /* The key that a command changes; the request itself may hold it in a form of its own. */
 static struct bytes key_of_command(const struct work *work)
@@ -112,7 +113,8 @@ static bool charge_caller(struct work *work)
     const bool is_limited = allowance_applies(work);
     work->request.charge = (struct node_charge){
         .owner = (work->call->method->row->flags & METHOD_OWN_WINDOW) != 0 ? ~owner : owner,
-        .estimate = estimate_weight(work),
+        /* prepare() may have set one, for look-ups that write no rows. */
+        .estimate = MAX(work->request.charge.estimate, estimate_weight(work)),
         .may_pause = is_limited,
     };
     if (is_limited && !allowance_reserve_bytes(work)) {

@@ -7,6 +7,7 @@
 #include "chat/apps/interaction.h"
 #include "dispatch/access/sender_claims.h"
 #include "services/apps/apps.h"
+#include "services/guests/guests.h"
 
 #include <string.h>
 
@@ -40,6 +41,9 @@ static bool prepare(struct work *work, struct interaction interaction)
     work_name_sender(work, &command);
     work->request.may_repeat = interaction.client_message_id.size > 0;
     work->expected_rows = ROWS;
+    if (interaction.command.size > 0) {
+        contacts_expect_search(work);
+    }
     bool is_prepared = false;
     if (buf_failed(&value)) {
         work_finish_with_error(work, ERR_NOMEM);

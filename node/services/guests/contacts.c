@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "chat/attention/joined_readers.h"
+#include "chat/guests/apply_contacts.h"
 #include "chat/messages/records.h"
 #include "services/guests/guests.h"
 
@@ -206,6 +207,15 @@ int contacts_sift(const struct work *work, struct contact_page *page)
 }
 
 /* ---- commands ---- */
+
+/* Only apply knows how long the search is, so the estimate fills the guest's window. As
+ * expected_rows, it would also reserve half a megabyte of the daily allowance. */
+void contacts_expect_search(struct work *work)
+{
+    if (principal_is_guest(work->call->caller.principal)) {
+        work->request.charge.estimate = GUEST_LOOKUPS_MAX;
+    }
+}
 
 struct check {
     struct contact_cursor cursor;

@@ -46,6 +46,9 @@ int contacts_find(const struct work *work, struct contact_cursor *cursor, char *
  * CONVERSATION_DIRECT_MAX, and last as long as the call. */
 void contacts_submit_for(struct work *work, char *const *ids, size_t count);
 
+/* For a prepare() whose command makes apply search the caller's contacts, if that is a guest. */
+void contacts_expect_search(struct work *work);
+
 /* Returns 0 if the person is in the channel. Any thread.
  * Errors: ERR_NOT_FOUND, those of the store. */
 int contacts_find_in(struct chat *chat, const struct channel_info *channel, struct bytes id);

@@ -7,6 +7,7 @@
 #include "dispatch/access/sender_claims.h"
 #include "dispatch/handler.h"
 #include "services/attention/attention.h"
+#include "services/guests/guests.h"
 #include "services/messages/deletions.h"
 #include "services/messages/extras.h"
 
@@ -101,6 +102,9 @@ static bool add_mentions(struct work *work, const Raftogram__V1__SendMessageRequ
     if (buf_failed(&mentions->list)) {
         work_finish_with_error(work, ERR_NOMEM);
         return false;
+    }
+    if (mentions->naming_count > 0) {
+        contacts_expect_search(work);
     }
     return true;
 }

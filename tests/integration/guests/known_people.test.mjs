@@ -191,3 +191,12 @@ test('a guest in many channels knows a colleague in the last one, in every messa
   assert.deepEqual(messages.map(({ mentioned }) => mentioned?.userIds), Array(20).fill(['cy']));
   assert.equal(await outcomeOf(send(100)), 'INVALID_ARGUMENT BATCH_TOO_LARGE');
 });
+
+test("a colleague's message overtakes a guest's burst of mentions", async () => {
+  users.gus = await team.join('gus'); // no estimate of his has been too low yet
+  await call('root', 'SetGuest', { userId: 'gus', isGuest: true });
+  await call('ann', 'AddChannelMembers', { channelId: 'shared', userIds: ['gus'] });
+  await say('gus', 'shared', 'hello');
+  const sent = await Promise.all([...Array(15).fill('gus'), 'ann'].map((who) => say(who, 'shared', '@nemo')));
+  assert.ok(Number(sent.at(-1).sequence) < Number(sent.at(-2).sequence));
+});
