@@ -667,7 +667,7 @@ describe('restarts', () => {
         Array.from({ length: 20 }, (_, i) => [`${i + 1}`, `${i + 1}`, `m${i + 1}`]));
       const { channels } = await client.channels();
       assert.deepEqual(channels.map(({ storedBytes, ...others }) => others),
-        [{ channelId: 'kept', name: 'Kept', lastSequence: '20', firstSequence: '1', retention: KEEPS_ALL, ...PUBLIC }]);
+        [{ channelId: 'kept', name: 'Kept', lastSequence: '20', firstSequence: '1', retention: KEEPS_ALL, ...PUBLIC, permissions: [] }]);
       assert.equal((await client.status()).clusterId, clusterId);
     }
     const client = cluster.client(leader);

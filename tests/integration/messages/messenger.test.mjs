@@ -166,7 +166,7 @@ describe('the Messenger', () => {
       const [paged] = (await reader.channels({ prefix: 'paged' })).channels;
       const { storedBytes, ...others } = paged;
       assert.ok(Number(storedBytes) > 1205);
-      assert.deepEqual(others, { channelId: 'paged', name: '', lastSequence: '1205', firstSequence: '1', retention: KEEPS_ALL, ...PUBLIC });
+      assert.deepEqual(others, { channelId: 'paged', name: '', lastSequence: '1205', firstSequence: '1', retention: KEEPS_ALL, ...PUBLIC, permissions: [] });
     }
   });
 
