@@ -53,7 +53,7 @@ describe('generated code', needs(runs('buf', '--version'), 'buf is missing'), ()
     await assert.rejects(generate('--check'), /docs\/reference\/api\.md/);
     assert.equal((await generate()).trim(), 'docs/reference/api.md');
     assert.match(readFileSync(join(dir, 'docs/reference/api.md'), 'utf8'),
-      /### SetPinned\n[^#]*\| `moderate` on the channel \| no \|/);
+      /### SetPinned\n[^#]*\| `moderate` and `send` on the channel \| no \|/);
   });
 
   test('the API reference offers guests no hooks', () => {
