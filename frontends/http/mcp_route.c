@@ -6,6 +6,8 @@ static void respond(struct client_session *client, int http_status, struct buf b
 {
     struct answer answer = {.status = http_status, .body = body};
     answer.content_type = body.size > 0 ? "application/json" : NULL;
+    /* A large result replaces pages that were admitted, and other calls may hold the rest. */
+    answer.is_admitted = http_status == 200;
     if (http_status == 504) {
         answer_error(&answer, 504, "the deadline passed; whether the call took effect is unknown");
         answer.is_last = true;
