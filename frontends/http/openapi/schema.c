@@ -148,19 +148,27 @@ static json_t *make_property(json_t *schemas, const Google__Protobuf__FileDescri
 /* ---- messages ---- */
 
 /* A field of a request is required if its comment begins so. All channels have an id, but a new one
- * may be given its id by the server. */
+ * may be given its id by the server, and only guests name one to get users. */
 static bool is_required_field(const Google__Protobuf__DescriptorProto *message, const Field *field,
                               const char *comment)
 {
     return strncmp(comment, "required", strlen("required")) == 0 ||
            (strcmp(field->name, "channel_id") == 0 &&
-            strcmp(message->name, "CreateChannelRequest") != 0);
+            strcmp(message->name, "CreateChannelRequest") != 0 &&
+            strcmp(message->name, "GetUsersRequest") != 0);
 }
 
 /* JSON may have `text` in place of `payload`, in both directions. */
 static bool is_payload(const Field *field)
 {
     return strcmp(field->name, "payload") == 0;
+}
+
+/* Lists that the encoder leaves out, to keep a released shape. */
+static bool is_optional_list(const Google__Protobuf__DescriptorProto *message, const Field *field)
+{
+    return strcmp(field->name, "buttons") == 0 ||
+           (strcmp(field->name, "permissions") == 0 && strcmp(message->name, "Channel") == 0);
 }
 
 static void add_fields(json_t *schemas, const Google__Protobuf__FileDescriptorSet *set,
@@ -190,7 +198,8 @@ static void add_fields(json_t *schemas, const Google__Protobuf__FileDescriptorSe
                                           "payload", "properties", "text", "type", "string",
                                           "payload", "type", "string"));
         }
-        bool is_always_written = !is_payload(field) && !field->has_oneof_index;
+        bool is_always_written =
+            !is_payload(field) && !field->has_oneof_index && !is_optional_list(message, field);
         if (is_request ? is_wanted : is_always_written) {
             json_array_append_new(required, json_string(field->json_name));
         }
