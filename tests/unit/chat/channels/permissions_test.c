@@ -1,5 +1,6 @@
 /* Properties of channel_check() over all facts, and the manual's table, which this file writes with
  * RAFTOGRAM_RECORD=1. tests/integration/channels/permissions.test.mjs has the single cases. */
+#include "base/check.h"
 #include "chat/policy/policy.h"
 
 #include <setjmp.h>
@@ -233,19 +234,22 @@ static void test_the_manual_has_the_table_of_the_function(void **state)
 {
     static char page[1 << 16];
     FILE *file = fopen(PAGE, "re");
-    assert_non_null(file);
+    CHECK(file != NULL);
     assert_true(fread(page, 1, sizeof(page) - 1, file) < sizeof(page) - 1);
     assert_int_equal(fclose(file), 0);
     const char *begin = strstr(page, TABLE_BEGIN);
     const char *end = strstr(page, TABLE_END);
-    assert_true(begin != NULL && end != NULL);
+    CHECK(begin != NULL);
+    CHECK(end != NULL);
     struct buf wanted = {0};
     buf_append(&wanted, page, (size_t)(begin - page));
     write_table(&wanted);
     buf_append_text(&wanted, end);
     if (getenv("RAFTOGRAM_RECORD") != NULL) {
         file = fopen(PAGE, "we");
-        assert_true(file != NULL && fputs(buf_text(&wanted), file) >= 0 && fclose(file) == 0);
+        CHECK(file != NULL);
+        assert_true(fputs(buf_text(&wanted), file) >= 0);
+        assert_int_equal(fclose(file), 0);
     } else if (strcmp(page, buf_text(&wanted)) != 0) {
         fail_msg("%s is out of date: run this test with RAFTOGRAM_RECORD=1", PAGE);
     }
