@@ -237,12 +237,12 @@ test('a group is created, is not replaced by a new one with its handle, and come
 
 test('the events tell all this, newest first and in pages', async () => {
   await open('Events');
-  await see('#event-list li:first-child', 'Ruth Root created or changed the group @oncall');
+  await see('#event-list li:first-child', 'Ruth Root created the group @oncall');
   await see('#event-list li', 'Ruth Root moved #website to the trash');
-  await see('#event-list li', 'Ruth Root changed the guest access of Gus Gray');
+  await see('#event-list li', 'Ruth Root set guest access for Gus Gray');
   await assertAccessible();
   await click('Show more');
-  await see('#event-list li:last-child', `Ruth Root disabled or enabled ${IMPORTED[1]}`);
+  await see('#event-list li:last-child', `Ruth Root disabled ${IMPORTED[1]}`);
   await page.getByRole('searchbox', { name: 'Filter by the id' }).fill('#website');
   await see('#event-list li:first-child', '#website');
   await filter('Done by');
