@@ -64,7 +64,9 @@ static bool read_login(const struct reader *reader, struct discovery *out)
     const json_t *methods = json_object_get(reader->root, "token_endpoint_auth_methods_supported");
     out->wants_secret_in_body =
         lists(methods, "client_secret_post") && !lists(methods, "client_secret_basic");
-    out->offers_email = lists(json_object_get(reader->root, "scopes_supported"), "email");
+    const json_t *scopes = json_object_get(reader->root, "scopes_supported");
+    out->lists_email = lists(scopes, "email");
+    out->offers_email = out->lists_email || json_array_size(scopes) == 0;
     out->sends_issuer = json_is_true(
         json_object_get(reader->root, "authorization_response_iss_parameter_supported"));
     return read_url(reader, "authorization_endpoint", true, out->authorization_endpoint) &&

@@ -13,7 +13,8 @@ struct discovery {
     char token_endpoint[FETCH_URL_BYTES_MAX + 1];
     char userinfo_endpoint[FETCH_URL_BYTES_MAX + 1];
     bool wants_secret_in_body; /* it lists client_secret_post, and not client_secret_basic */
-    bool offers_email;         /* it lists that scope */
+    bool lists_email;          /* among its scopes */
+    bool offers_email;         /* it lists that scope, or none: the list is optional */
     bool sends_issuer;         /* its responses have `iss` (RFC 9207) */
 };
 

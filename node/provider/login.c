@@ -223,7 +223,7 @@ static bool is_email_withheld(const struct login *login)
         return false;
     }
     /* RFC 6749, 5.1: an unstated scope is the one that reached the provider. */
-    return login->grant == FLOW_GRANT_UNSTATED ? login->discovery.offers_email
+    return login->grant == FLOW_GRANT_UNSTATED ? login->discovery.lists_email
                                                : login->grant == FLOW_GRANT_PARTIAL;
 }
 

@@ -353,9 +353,22 @@ describe('ways in', needsRelay(), () => {
     assert.equal(await accessOf(sessionOf(await new Browser(node, provider).logIn({ ...claims, sub: 'other' }))), 'member');
   });
 
+  test('the scope email is also added at a provider that lists no scopes', async () => {
+    oidc = 'label: Unlisted';
+    provider.overrides = {};
+    team.cluster.writeConfigs();
+    await reloadUntil(node, 'provider_keys_fetched');
+    const { email } = somebody();
+    await invite({ email, isGuest: true });
+    const browser = new Browser(node, provider);
+    const claims = { sub: 'gus', name: 'Gus', preferred_username: 'gus', roles };
+    assert.match(await browser.begin(), /scope=openid%20profile%20email&/);
+    assert.match((await browser.logIn(claims, { email, email_verified: true })).error, /belongs to a guest/);
+    assert.match((await browser.finish(withoutEmail(await browser.begin()), claims)).error, /needs your mail address/);
+  });
+
   test('with the default scopes, the scope email is added, and a newcomer cannot withhold it', async () => {
     oidc = 'label: Default';
-    provider.overrides = {};
     provider.metadata = { scopes_supported: ['openid', 'profile', 'email'] };
     team.cluster.writeConfigs();
     await reloadUntil(node, 'provider_keys_fetched');
