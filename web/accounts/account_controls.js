@@ -4,7 +4,6 @@ import { confirmed } from '../lib/confirm.js';
 import { directory } from '../people/directory.js';
 import { plural } from '../lib/format.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
-import { storeTimeZone } from '../notifications/time_zone.js';
 import { mail } from '../mail/mail.js';
 import { onDemand } from '../lib/on_demand.js';
 import { tabNotes } from './session.js';
@@ -54,7 +53,6 @@ export class AccountControls {
       this.#prompt.show(response.user);
       if (this.#typedAddress) this.showOwn(undefined, true, this.#typedAddress);
       this.#typedAddress = '';
-      if (mail.isOn && response.user.isEmailConfirmed) storeTimeZone(this.#client);
     }
   }
 

@@ -77,9 +77,9 @@ function settingsForm({ client, user, hasMail }, { isMailOff, timeZone, hours })
     const own = spans.filter(({ weekday }) => weekday === i + 1);
     return own.length > 0 ? own.map((span) => dayRow(span, true)) : [dayRow({ weekday: i + 1, ...USUAL }, hours.length === 0 && i < 5)];
   });
-  const zone = zoneChoice(hours.length > 0 ? timeZone || 'UTC' : '');
+  const zone = zoneChoice(timeZone);
   /** @type {HTMLFieldSetElement} */
-  const days = make('fieldset', { id: 'hours-days', 'aria-label': 'Hours' }, ...rows.map(({ element }) => element), zone.element);
+  const days = make('fieldset', { id: 'hours-days', 'aria-label': 'Hours' }, ...rows.map(({ element }) => element));
   const follow = () => {
     days.hidden = !hasHours.box.checked;
     days.disabled = days.hidden; // a hidden field must not fail the form's validation
@@ -95,7 +95,7 @@ function settingsForm({ client, user, hasMail }, { isMailOff, timeZone, hours })
   return form({ id: 'notifications-form', submit: 'Save', action },
     hasMail ? section('Mail', user.isEmailConfirmed ? `Sent to ${user.email} when messages stay unread.` : 'Confirm your address under “Login”. Until then, you get no such mail.', wantsMail.element) : null,
     section('Hours', `Outside them, none of your devices shows a notification or makes a sound${hasMail ? ', and mail waits' : ''}. Hours may run past midnight.`,
-      hasHours.element, days));
+      hasHours.element, days, zone.element));
 }
 
 /**

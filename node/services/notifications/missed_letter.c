@@ -32,6 +32,7 @@ struct letter {
     struct buf text;
     size_t quoted_bytes;
     struct bytes zone;
+    bool has_chosen_zone;
     bool has_several_days;
     bool is_for_guest;
     bool has_cut_text;
@@ -72,6 +73,7 @@ static int read_zone(struct letter *letter, const struct account *account, struc
         CHAT_READ(letter->dispatch->chat, memory, &settings, notification_settings_record, &reader);
     const bool is_known = rc == 0 && settings.time_zone.size > 0 &&
                           zone_find_offset(settings.time_zone, unix_s, &offset_s) == 0;
+    letter->has_chosen_zone = is_known;
     letter->zone = is_known ? settings.time_zone : bytes_of_text("UTC");
     return rc;
 }
@@ -92,6 +94,10 @@ static void add_dateline(struct letter *letter)
     } else {
         (void)strftime(date, sizeof(date), "%a %d %b", &first);
         buf_printf(&letter->text, "Sent on %s. Times are in %.*s.", date, size, zone);
+    }
+    if (!letter->has_chosen_zone) {
+        buf_append_text(&letter->text,
+                        " Save your time zone in your profile, under Notifications.");
     }
     mail_add_note(letter->mail, buf_text(&letter->text), NULL, NULL);
     clear(letter);

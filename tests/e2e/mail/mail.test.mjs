@@ -58,7 +58,6 @@ describe('mail', needsRelay(), () => {
     await first.evaluate(() => window.dispatchEvent(new Event('focus')));
     await first.locator('#email-section .tag.is-good').waitFor();
     await first.locator('#address-prompt').waitFor({ state: 'hidden' });
-    await until('the time zone of the device', async () => (await demo.maya.call('GetNotifications')).settings.timeZone === 'Asia/Tokyo');
     await first.close();
   });
 
@@ -143,6 +142,8 @@ describe('mail', needsRelay(), () => {
     await page.getByRole('tab', { name: 'Notifications' }).click();
     await page.uncheck('#notify-mail');
     assert.equal(sockets.length, 1, 'a logged-in page learns of mail on its one connection');
+    assert.ok(!(await demo.maya.call('GetNotifications')).settings.timeZone, 'only Save writes the settings');
+    assert.ok(await page.isVisible('#hours-zone'));
     await page.check('#hours-on');
     await page.getByLabel('Friday, from').fill('22:00');
     await page.getByLabel('Friday, until').fill('06:30');
