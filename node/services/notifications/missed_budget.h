@@ -1,4 +1,4 @@
-/* mail.missed_per_day, as a leaky bucket. A quarter of the mails may go at once, and the rest
+/* A daily limit of mails, as a leaky bucket. A quarter of the mails may go at once, and the rest
  * evenly, so that no 24 hours have more and no flood stops mail for the rest of a day. */
 #ifndef RAFTOGRAM_SERVICES_NOTIFICATIONS_MISSED_BUDGET_H
 #define RAFTOGRAM_SERVICES_NOTIFICATIONS_MISSED_BUDGET_H

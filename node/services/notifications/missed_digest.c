@@ -21,8 +21,14 @@ struct gathering {
     struct notice_reader person;
     uint64_t only_life; /* of the current walk; 0: all channels */
     size_t item_count;
-    bool is_complete; /* the walk has reached `after_ms` */
+    size_t surplus_count; /* messages that were read only for their authors */
+    bool is_complete;     /* the walk has reached `after_ms` */
 };
+
+static bool seeks_authors(const struct missed_digest *digest)
+{
+    return digest->cause != NULL && digest->cause->author_count < 2;
+}
 
 /* With a higher limit, a more important message may still come. */
 static bool is_full(const struct missed_digest *digest)
@@ -80,6 +86,22 @@ static size_t take_channel_slot(struct missed_digest *digest, const struct chann
     return at;
 }
 
+static void note_author(const struct gathering *gathering, const struct channel_info *channel,
+                        uint64_t sequence)
+{
+    struct chat *chat = gathering->person.chat;
+    const struct channel_key key = channel_key_of(channel);
+    struct message *message;
+    if (!seeks_authors(gathering->digest) ||
+        content_read_original(chat, &key, sequence, &message) != 0) {
+        return;
+    }
+    if (!message_is_imported(message)) {
+        missed_cause_add(gathering->digest->cause, chat, channel, message);
+    }
+    message_unref(message);
+}
+
 /* Errors: ERR_FULL (the mail has no room for it), those of the store. */
 static int add_message(struct gathering *gathering, const struct channel_info *channel,
                        uint64_t sequence, enum inbox_reason reason)
@@ -96,6 +118,7 @@ static int add_message(struct gathering *gathering, const struct channel_info *c
             return 0;
         }
     }
+    note_author(gathering, channel, sequence);
     const size_t count = at < digest->channel_count ? digest->channels[at].count : 0;
     const enum missed_rank rank = rank_of(channel, reason);
     struct missed_message *victim = NULL;
@@ -243,6 +266,10 @@ static int add_all(struct gathering *gathering, const struct channel_info *chann
         rc = chat_find_push_message(chat, channel, after, end, gathering->person.reader.id,
                                     PUSH_SCANNED_MAX, &found);
         rc = rc == 0 && found != 0 ? add_message(gathering, channel, found, INBOX_NO_ITEM) : rc;
+        if (rc == ERR_FULL && seeks_authors(gathering->digest) &&
+            gathering->surplus_count++ < ITEMS_MAX) {
+            rc = 0;
+        }
         end = found != 0 ? found - 1 : 0;
     }
     return rc == ERR_FULL ? 0 : rc;

@@ -4,6 +4,7 @@
 #define RAFTOGRAM_SERVICES_NOTIFICATIONS_MISSED_DIGEST_H
 
 #include "services/notices/notices.h"
+#include "services/notifications/missed_cause.h"
 
 #define MISSED_MESSAGES_MAX 100
 #define MISSED_CHANNEL_MESSAGES_MAX 30 /* the newest, so that one flood hides no other channel */
@@ -15,7 +16,8 @@ struct missed_digest {
     /* In. */
     uint64_t after_ms;
     uint64_t until_ms;
-    size_t limit; /* 1 to MISSED_MESSAGES_MAX */
+    size_t limit;               /* 1 to MISSED_MESSAGES_MAX */
+    struct missed_cause *cause; /* may be NULL; also gets messages that the mail has no room for */
     /* Out. */
     struct missed_channel {
         struct channel_info info;

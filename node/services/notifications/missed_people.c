@@ -11,6 +11,7 @@
 #include "dispatch/handler.h"
 #include "services/notifications/missed_letter.h"
 #include "services/notifications/missed_recheck.h"
+#include "services/notifications/missed_shares.h"
 #include "services/outbound/outbound.h"
 #include "services/presence/presence.h"
 
@@ -21,6 +22,7 @@
 #define PLANS_MAX (NOTIFICATIONS_REPORTED_MAX / 2) /* so that their results fit the next report */
 #define REST_DELAYS 4
 #define POSTPONED_DELAYS 4
+#define SHARE_POLLS_PER_DELAY 3
 #define UNCONFIRMED_MAX 3 /* copies of one mail that the relay gets without responding */
 #define RETRY_AFTER_MAX_S 3600
 #define WITHDRAWALS_MAX 3  /* then a mail has no quotes, so that edits cannot hold it back */
@@ -44,6 +46,8 @@ struct person {
     uint64_t until_ms; /* the scan has found none that is later */
     struct missed_mail mail;
     bool is_planning;
+    bool is_counted; /* in a share, which a new plan after a failure must not repeat */
+    bool is_over_share;
     bool may_be_sent; /* the planned mail may have arrived, so its plan must not change */
     unsigned failures;
     unsigned withdrawals;
@@ -72,6 +76,7 @@ struct missed_people {
     struct buf account_memory;
     struct buf settings_memory;
     struct missed_digest digest;
+    struct missed_shares shares;
 };
 
 static void warn(struct missed_people *people, const char *event, const char *message,
@@ -135,6 +140,8 @@ static void conclude(struct missed_people *people, struct person *person, uint64
     person->mail.done_ms = until_ms;
     person->mail.planned_ms = 0;
     person->may_be_sent = false;
+    person->is_counted = false;
+    person->is_over_share = false;
     person->failures = 0;
     person->withdrawals = 0;
     person->unconfirmed = 0;
@@ -234,8 +241,8 @@ static int skip_old(struct missed_people *people, struct person *person, uint64_
 }
 
 /* Returns true if the person is to be mailed now, and then leaves the digest. Otherwise they have
- * been moved, or freed. */
-static bool examine(struct missed_people *people, struct person *person, size_t limit,
+ * been moved, or freed. `cause` may be NULL. */
+static bool examine(struct missed_people *people, struct person *person, struct missed_cause *cause,
                     struct account *account)
 {
     const struct missed_term *term = people->term;
@@ -266,8 +273,10 @@ static bool examine(struct missed_people *people, struct person *person, size_t 
     if (rc == 0) {
         digest->after_ms = MAX(person->after_ms, settings.mail_since_ms);
         digest->until_ms = until_ms;
-        digest->limit = hold == HOLD_ONLINE ? MISSED_MESSAGES_MAX : limit;
+        digest->limit = MISSED_MESSAGES_MAX;
+        digest->cause = cause;
         rc = missed_digest_gather(digest, term->dispatch, person->user_id);
+        digest->cause = NULL;
     }
     if (rc == 0 && !postpone(people, person, hold)) {
         return true;
@@ -284,13 +293,36 @@ static bool examine(struct missed_people *people, struct person *person, size_t 
     return false;
 }
 
+/* Returns false if the mail has to wait for its only author's share. */
+static bool take_share(struct missed_people *people, struct person *person,
+                       const struct missed_cause *cause)
+{
+    if (person->is_counted || person->mail.planned_ms != 0 || cause->author_count > 1) {
+        return true;
+    }
+    person->is_counted = missed_shares_take(&people->shares, &cause->author, &person->reader,
+                                            people->term->options.missed_per_day, people->now_ns);
+    if (!person->is_counted && !person->is_over_share) {
+        person->is_over_share = true;
+        warn(people, "missed_mail_postponed",
+             "a mail to this user waits, because its only author has used up their share",
+             "user_id", person->user_id);
+    }
+    return person->is_counted;
+}
+
 static void plan(struct missed_people *people, struct person *person)
 {
     struct account account;
-    if (!examine(people, person, 1, &account)) {
+    struct missed_cause cause = {0};
+    if (!examine(people, person, &cause, &account)) {
         return;
     }
     missed_digest_clear(&people->digest);
+    if (!take_share(people, person, &cause)) {
+        put_to_sleep(people, person, people->term->options.delay_ns / SHARE_POLLS_PER_DELAY);
+        return;
+    }
     people->plan_count++;
     if (person->mail.planned_ms != 0) {
         list_push_back(&people->planned, &person->link);
@@ -349,7 +381,7 @@ static void send_mail(struct missed_people *people, struct person *person,
     struct account account;
     struct mail *mail;
     people->plan_count--;
-    if (!examine(people, person, MISSED_MESSAGES_MAX, &account)) {
+    if (!examine(people, person, NULL, &account)) {
         return;
     }
     const bool has_quotes = person->withdrawals < WITHDRAWALS_MAX && may_quote(people, &account);
@@ -581,6 +613,7 @@ int missed_people_create(struct missed_term *term, struct missed_people **out)
         return ERR_NOMEM;
     }
     people->term = term;
+    missed_shares_init(&people->shares);
     list_init(&people->ready);
     list_init(&people->asleep);
     list_init(&people->planned);
@@ -603,6 +636,7 @@ void missed_people_destroy(struct missed_people *people)
         free(CONTAINER_OF(node, struct person, by_reader));
     }
     people->term->waiting = 0;
+    missed_shares_finish(&people->shares);
     buf_finish(&people->account_memory);
     buf_finish(&people->settings_memory);
     free(people);

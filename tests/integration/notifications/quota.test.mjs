@@ -52,3 +52,23 @@ test('missed_per_day leaves the quota to a reset, and loses no mail', needsRelay
   await mailing.reload({});
   await Promise.all(people.map((person) => person.next()));
 });
+
+test('mail beyond the share of an author and their hooks waits, and leaves with another author\'s', needsRelay(), async (t) => {
+  const mailing = await Mailing.start(1);
+  t.after(() => mailing.destroy());
+  const [bob, cyd] = [await mailing.person('bob'), await mailing.person('cyd')];
+  const channelId = await mailing.channel(bob, cyd);
+  const { path } = await mailing.call('CreateIncomingHook', { channelId, name: 'ci' });
+  const post = (content) => mailing.call('PostToHook', { secret: path.split('/').at(-1), content });
+  await mailing.reload({ missed_per_day: 16 }); // an author gets one further mail at once
+  await mailing.send(channelId, '@bob first');
+  assert.match((await bob.next()).text, /UTC\. Save your time zone/);
+  await post('@bob second');
+  await bob.next();
+  await mailing.send(channelId, '@bob third');
+  await post('@bob fourth');
+  await mailing.team.cluster.nodes[0].process.event('missed_mail_postponed');
+  assert.equal(bob.mails().length, 2);
+  await cyd.call('SendMessage', { channelId, payload: Buffer.from('@bob fifth') });
+  assert.match((await bob.next()).text, /third.*fourth.*fifth/s);
+});
