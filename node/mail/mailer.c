@@ -11,19 +11,20 @@
 #include <sys/param.h>
 #include <time.h>
 
-#define WORKERS_MAX 4
+#define WORKERS_MAX 8
 #define IDLE_NS (10 * NS_PER_S) /* then a connection is closed */
 #define STOP_NS NS_PER_S
 #define BULK_NICENESS 10
 #define BULK_REST_NS (3 * NS_PER_MS) /* bursts to a fast relay would delay sends */
 
 static const struct lane_limits {
+    size_t connections_max; /* not counting those that stall */
     size_t workers_max;
     uint64_t stall_ns; /* then the next mail starts, even if the relay limits connections */
 } lane_limits[MAIL_LANES] = {
-    [MAIL_AWAITED] = {WORKERS_MAX, 5 * NS_PER_S},
-    [MAIL_BACKGROUND] = {2, 5 * NS_PER_S},
-    [MAIL_BULK] = {2, 70 * NS_PER_S}, /* Microsoft delays mails into the next minute */
+    [MAIL_AWAITED] = {4, 4, 5 * NS_PER_S},
+    [MAIL_BACKGROUND] = {2, WORKERS_MAX, 5 * NS_PER_S},
+    [MAIL_BULK] = {2, 2, 70 * NS_PER_S}, /* Microsoft delays mails into the next minute */
 };
 
 /* On the stack of its worker. */
@@ -45,6 +46,7 @@ struct lane {
     pthread_cond_t changed;
     pthread_t workers[WORKERS_MAX];
     size_t worker_count;
+    size_t running_count; /* gives each worker its rank */
 };
 
 struct mailer {
@@ -108,6 +110,25 @@ static bool is_held(const struct lane *lane, uint64_t *wake_ns)
     return false;
 }
 
+/* A worker beyond the lane's connections only stands in for one that stalls. Lowers `*wake_ns` to
+ * when the next one does. */
+static bool is_spare(struct lane *lane, size_t rank, uint64_t *wake_ns)
+{
+    size_t allowed = lane->limits->connections_max;
+    if (rank < allowed || is_stopping(lane->mailer)) {
+        return false;
+    }
+    LIST_FOR_EACH (link, &lane->sending) {
+        const uint64_t stalled_ns = LIST_ENTRY(link, struct flight, link)->stalled_ns;
+        if (now_ns() >= stalled_ns) {
+            allowed++;
+        } else {
+            *wake_ns = MIN(*wake_ns, stalled_ns);
+        }
+    }
+    return rank >= allowed;
+}
+
 static bool is_same_account(const struct mail *a, const struct mail *b)
 {
     return a->user_id[0] != '\0' && strcmp(a->user_id, b->user_id) == 0;
@@ -120,7 +141,7 @@ static bool is_blocked(struct lane *lane, const struct mail *mail)
     LIST_FOR_EACH (link, &lane->sending) {
         count += is_same_account(LIST_ENTRY(link, struct flight, link)->mail, mail);
     }
-    return count >= (is_serial(lane->mailer) ? 1 : lane->limits->workers_max / 2);
+    return count >= (is_serial(lane->mailer) ? 1 : lane->limits->connections_max / 2);
 }
 
 static void unblock_next(struct lane *lane, const struct mail *mail)
@@ -130,7 +151,7 @@ static void unblock_next(struct lane *lane, const struct mail *mail)
         if (is_same_account(next, mail)) {
             list_remove(link);
             enqueue(lane, next);
-            pthread_cond_signal(&lane->changed);
+            pthread_cond_broadcast(&lane->changed);
             return;
         }
     }
@@ -212,6 +233,9 @@ static void deliver(struct lane *lane, struct smtp *smtp, struct mail *mail)
     struct mail_relay *relay = mail_relay_keep(mailer->relay);
     struct flight flight = {.mail = mail, .stalled_ns = now_ns() + lane->limits->stall_ns};
     list_push_back(&lane->sending, &flight.link);
+    if (lane->worker_count > lane->limits->connections_max) {
+        pthread_cond_broadcast(&lane->changed); /* the spare ones time it */
+    }
     pthread_mutex_unlock(&mailer->lock);
     attempt(mailer, smtp, relay, mail);
     mail_relay_release(relay);
@@ -224,7 +248,7 @@ static void deliver(struct lane *lane, struct smtp *smtp, struct mail *mail)
     }
     if (mail->retry_ns != 0 && !is_stopping(mailer)) {
         /* This worker may be busy with another mail by then. */
-        pthread_cond_signal(&lane->changed);
+        pthread_cond_broadcast(&lane->changed);
         list_push_back(&lane->retries, &mail->link);
         return;
     }
@@ -250,9 +274,10 @@ static void *run_worker(void *context)
         thread_lower_priority(BULK_NICENESS);
     }
     pthread_mutex_lock(&mailer->lock);
+    const size_t rank = lane->running_count++;
     for (;;) {
         uint64_t wake_ns = smtp.easy != NULL ? close_ns : UINT64_MAX;
-        struct mail *mail = take_next(lane, &wake_ns);
+        struct mail *mail = is_spare(lane, rank, &wake_ns) ? NULL : take_next(lane, &wake_ns);
         if (mail != NULL) {
             deliver(lane, &smtp, mail);
             close_ns = now_ns() + IDLE_NS;
@@ -296,7 +321,7 @@ static int admit(struct lane *lane, struct mail *mail)
     }
     lane->owners[lane->count++] = mail->owner;
     enqueue(lane, mail);
-    pthread_cond_signal(&lane->changed);
+    pthread_cond_broadcast(&lane->changed);
     return 0;
 }
 
