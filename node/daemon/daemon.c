@@ -550,6 +550,9 @@ static int open_modules(struct daemon *daemon, char *error, size_t error_size)
         rc = daemon_start_jobs(daemon);
     }
     if (rc == 0) {
+        rc = dispatch_start_mail(daemon->dispatch);
+    }
+    if (rc == 0) {
         rc = daemon_start_reloads(daemon);
     }
     return rc;

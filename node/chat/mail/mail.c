@@ -11,7 +11,7 @@ static const struct record_field change_fields[] = {
     RECORD_BYTES(mail_change, email, ACCOUNT_EMAIL_BYTES_MAX),
     RECORD_BYTES(mail_change, proof, ACCOUNT_PASSWORD_BYTES_MAX),
     RECORD_BYTES(mail_change, purpose, MAIL_PURPOSE_BYTES_MAX),
-    RECORD_BYTES(mail_change, error, MAIL_FAILURE_BYTES_MAX),
+    RECORD_BYTES(mail_change, error, MAIL_NOTICE_BYTES_MAX),
 };
 
 void mail_change_encode(const struct mail_change *change, struct buf *out)
@@ -22,12 +22,22 @@ void mail_change_encode(const struct mail_change *change, struct buf *out)
 static bool is_complete(const struct mail_change *change)
 {
     const bool has_code = account_is_id(change->user_id) && change->hash.size == ACCOUNT_HASH_BYTES;
+    if (change->operation != MAIL_OWE_NOTICE && change->error.size > MAIL_FAILURE_BYTES_MAX) {
+        return false;
+    }
     switch (change->operation) {
+    case MAIL_OWE_NOTICE:
+        return has_code && change->error.size > 0 && bytes_is_utf8(change->error) &&
+               bytes_is_utf8(change->email);
+    case MAIL_TAKE_OWED:
+        return has_code && change->proof.size == ACCOUNT_HASH_BYTES;
     case MAIL_REQUEST_RESET:
     case MAIL_SET_EMAIL:
         return has_code && change->email.size > 0 && bytes_is_utf8(change->email);
     case MAIL_CONFIRM_EMAIL:
     case MAIL_CANCEL_EMAIL:
+    case MAIL_RENEW_OWED:
+    case MAIL_SETTLE_OWED:
         return has_code;
     case MAIL_NOTE_FAILURE:
         return (change->user_id.size == 0 || account_is_id(change->user_id)) &&

@@ -4,12 +4,19 @@
 #define RAFTOGRAM_CHAT_MAIL_H
 
 #include "chat/accounts/account.h"
+#include "chat/accounts/account_email.h"
 
 #define MAIL_PER_HOUR_MAX 3         /* resets of one account, and as many confirmations */
 #define MAIL_REFUNDS_PER_HOUR_MAX 6 /* deferred confirmations that do not count */
 #define MAIL_HOUR_MS (UINT64_C(3600) * 1000)
 #define MAIL_RESET_TTL_MS MAIL_HOUR_MS
 #define MAIL_CONFIRMATION_TTL_MS (24 * MAIL_HOUR_MS)
+#define MAIL_RESET_SENDING_MS (UINT64_C(3300) * 1000) /* a link arrives with five minutes left */
+#define MAIL_NOTICE_SENDING_MS (25 * MAIL_HOUR_MS)
+#define MAIL_NOTICE_BYTES_MAX 900 /* its text and its recipient */
+#define MAIL_OWED_MAX 16          /* resets of one account, and as many notices */
+#define MAIL_LEASE_MIN_MS UINT64_C(10000)
+#define MAIL_LEASE_MAX_MS UINT64_C(120000)
 #define MAIL_FAILURES_MAX 20
 #define MAIL_PURPOSE_BYTES_MAX 32
 #define MAIL_FAILURE_BYTES_MAX 200
@@ -67,6 +74,27 @@ RECORD_TYPE(mail_times_record, struct mail_times, struct bytes user_id);
 /* Returns those of the last hour. */
 struct bytes mail_recent_times(struct bytes times, uint64_t now_ms);
 
+/* From format 12 on: a reset or a notice that the relay has not accepted yet. */
+struct mail_owed {
+    struct bytes user_id;
+    struct bytes email;
+    struct bytes text;       /* of a notice; empty: it is a reset */
+    struct bytes hash;       /* of a reset's code, or random. Each sender has its own */
+    struct bytes first_hash; /* for a notice's Message-ID */
+    uint64_t created_ms;
+    uint64_t lease_ms; /* from then on, another sender may take it */
+};
+/* The id is the start of `hash`. */
+RECORD_TYPE(mail_owed_record, struct mail_owed, const uint8_t subject[ACCOUNT_KEY_BYTES],
+            const uint8_t id[ACCOUNT_KEY_BYTES]);
+
+static inline bool mail_is_link_open(const struct mail_owed *owed, const struct account_token *link,
+                                     const struct account *account)
+{
+    return mail_may_reset(account) && account_has_email(account, owed->email) &&
+           account->password_index <= link->created_index;
+}
+
 struct mail_failure {
     uint64_t time_ms;
     struct bytes purpose;
@@ -94,6 +122,11 @@ enum mail_operation {
     MAIL_REVOKE_INVITE = 6, /* hash; of one whose mail has failed */
     MAIL_SETTLE_INVITE = 7, /* hash; of one whose mail was accepted. Refused before format 12 */
     MAIL_CANCEL_EMAIL = 8,  /* user_id, hash; of an unsent MAIL_SET_EMAIL. Refused as above */
+    /* For struct mail_owed, and refused as above. */
+    MAIL_OWE_NOTICE = 9,   /* user_id, hash, email, error (the text) */
+    MAIL_RENEW_OWED = 10,  /* user_id, hash */
+    MAIL_TAKE_OWED = 11,   /* user_id, hash, proof (the former hash) */
+    MAIL_SETTLE_OWED = 12, /* user_id, hash */
 };
 
 struct mail_change {

@@ -5,6 +5,7 @@
 #include "chat/admin_events/admin_event.h"
 #include "chat/apply_record_access.h"
 #include "chat/command_type.h"
+#include "chat/mail/apply_owed.h"
 #include "chat/mail/mail.h"
 #include "chat/second_factor/apply_second_factor.h"
 
@@ -47,6 +48,11 @@ static bool count_mail(struct step *step, bool is_reset)
     return true;
 }
 
+static enum command_outcome change_owed(struct step *step)
+{
+    return records_change_owed(&step->records, &step->change, &step->account);
+}
+
 /* The link is an invite that the account owns, so whatever ends its tokens ends the link too. */
 static enum command_outcome request_reset(struct step *step)
 {
@@ -69,7 +75,11 @@ static enum command_outcome request_reset(struct step *step)
     if (!count_mail(step, true)) {
         return COMMAND_TOO_MANY_MAILS;
     }
-    return records_add_token(&step->records, &link) ? COMMAND_OK : COMMAND_TOO_MANY_TOKENS;
+    if (!records_add_token(&step->records, &link)) {
+        return COMMAND_TOO_MANY_TOKENS;
+    }
+    (void)change_owed(step); /* without a record, the mail is only in its node's memory */
+    return COMMAND_OK;
 }
 
 static bool is_of_provider(const struct step *step)
@@ -319,6 +329,10 @@ static const struct {
     [MAIL_REVOKE_INVITE] = {"revoke_invite", revoke_invite},
     [MAIL_SETTLE_INVITE] = {"settle_invite", settle_invite},
     [MAIL_CANCEL_EMAIL] = {"cancel_email", cancel_email},
+    [MAIL_OWE_NOTICE] = {"owe_notice", change_owed},
+    [MAIL_RENEW_OWED] = {"renew_owed", change_owed},
+    [MAIL_TAKE_OWED] = {"take_owed", change_owed},
+    [MAIL_SETTLE_OWED] = {"settle_owed", change_owed},
 };
 
 static int apply(struct chat *chat, const struct command *command, struct command_result *out)
@@ -341,7 +355,8 @@ static struct command_footprint footprint(const struct command *command)
     struct mail_change change;
     const bool is_urgent =
         mail_change_decode(command->value, &change) == 0 &&
-        (change.operation == MAIL_REVOKE_INVITE || change.operation == MAIL_SETTLE_INVITE);
+        (change.operation == MAIL_REVOKE_INVITE || change.operation == MAIL_SETTLE_INVITE ||
+         change.operation == MAIL_SETTLE_OWED);
     return command_footprint_of(is_urgent ? FOOTPRINT_URGENT : FOOTPRINT_GROWS, 6);
 }
 

@@ -26,6 +26,34 @@ const struct record_type mail_pending_record = {
     .on_restore = RESTORE_VOIDS,
 };
 
+static const struct record_field owed_fields[] = {
+    RECORD_FIELD(mail_owed, user_id, ACCOUNT_ID_BYTES_MAX, MEANS_USER_ID),
+    RECORD_FIELD(mail_owed, email, ACCOUNT_EMAIL_BYTES_MAX, MEANS_TEXT),
+    RECORD_FIELD(mail_owed, text, MAIL_NOTICE_BYTES_MAX, MEANS_TEXT),
+    RECORD_FIELD(mail_owed, hash, ACCOUNT_HASH_BYTES, MEANS_SECRET),
+    RECORD_FIELD(mail_owed, first_hash, ACCOUNT_HASH_BYTES, MEANS_SECRET),
+    RECORD_NUMBER(mail_owed, created_ms),
+    RECORD_NUMBER(mail_owed, lease_ms),
+};
+
+static bool is_owed(const void *value)
+{
+    const struct mail_owed *owed = value;
+    return owed->hash.size == ACCOUNT_HASH_BYTES && owed->first_hash.size == ACCOUNT_HASH_BYTES;
+}
+
+const struct record_type mail_owed_record = {
+    .name = "unsent mail",
+    .format = 12,
+    .key = {KEY_TAG("cw"), KEY_SUBJECT, KEY_ID("id", ACCOUNT_KEY_BYTES)},
+    .value = {VALUE_STRUCT(mail_owed, owed_fields), .is_valid = is_owed},
+    .on_export = NOT_EXPORTED,
+    .if_lost = "left out",
+    .on_erasure = POLICY_REMOVED,
+    .on_channel_deletion = POLICY_UNRELATED,
+    .on_restore = RESTORE_VOIDS,
+};
+
 static const struct record_field times_fields[] = {
     RECORD_FIELD(mail_times, resets, TIMES_BYTES_MAX, MEANS_NUMBERS),
     RECORD_FIELD(mail_times, confirmations, TIMES_BYTES_MAX, MEANS_NUMBERS),
@@ -88,5 +116,6 @@ const struct record_type mail_success_record = {
 };
 
 const struct record_type *const mail_records[] = {
-    &mail_pending_record, &mail_times_record, &mail_failure_record, &mail_success_record, NULL,
+    &mail_pending_record, &mail_owed_record,    &mail_times_record,
+    &mail_failure_record, &mail_success_record, NULL,
 };

@@ -8,13 +8,12 @@
 #include "dispatch/login/account_fields.h"
 #include "raftogram/v1/accounts.pb-c.h"
 #include "services/mail/letters.h"
+#include "services/mail/outbox.h"
 #include "services/mail/proposals.h"
 #include "services/mail/reports.h"
 
 #include <ctype.h>
 #include <stdlib.h>
-
-#define SENDING_MAX_NS (3300 * NS_PER_S) /* so a link arrives with five minutes left */
 
 /* A link on its way through the log. */
 struct reset {
@@ -22,6 +21,7 @@ struct reset {
     struct list link; /* in state->resets */
     struct mail_state *state;
     struct mail *mail;
+    uint8_t hash[ACCOUNT_HASH_BYTES];
     /* Those of the mail, which may be sent before the reset leaves the list. */
     uint32_t owner;
     char user_id[MAIL_USER_ID_BYTES_MAX + 1];
@@ -61,7 +61,7 @@ static void on_applied(struct node_request *request)
     struct mail_state *state = reset->state;
     const enum command_outcome outcome = request->result.outcome;
     if (request->outcome == NODE_OK && outcome == COMMAND_OK) {
-        mail_send_in_background(state->dispatch, reset->mail);
+        mail_outbox_send_reset(state, reset->mail, reset->hash);
     } else {
         if (request->outcome != NODE_OK || outcome == COMMAND_TOO_MANY_TOKENS) {
             mail_report_drop(state, "reset", reset->mail->user_id,
@@ -76,22 +76,6 @@ static void on_applied(struct node_request *request)
     free(reset);
 }
 
-/* A link may end while its mail waits. Its token cannot tell, since a follower may not have applied
- * it yet. After an error of the store, the mail is sent. */
-static bool is_link_open(const struct mail *mail)
-{
-    struct buf memory = {0};
-    struct account account;
-    const int rc =
-        chat_find_account(mail->context, bytes_of_text(mail->user_id), &memory, &account);
-    bool is_open = rc != ERR_NOT_FOUND;
-    if (rc == 0) {
-        is_open = mail_may_reset(&account) && account.password_index == mail->version;
-    }
-    buf_finish(&memory);
-    return is_open;
-}
-
 static void grant(struct mail_state *state, const struct account *account, uint32_t owner)
 {
     struct auth_secret code;
@@ -104,10 +88,9 @@ static void grant(struct mail_state *state, const struct account *account, uint3
         free(reset);
         return;
     }
-    reset->mail->deadline_ns = clock_monotonic_ns(clock_system()) + SENDING_MAX_NS;
-    reset->mail->is_current = is_link_open;
-    reset->mail->context = state->dispatch->chat;
-    reset->mail->version = account->password_index;
+    reset->mail->deadline_ns =
+        clock_monotonic_ns(clock_system()) + MAIL_RESET_SENDING_MS * NS_PER_MS;
+    memcpy(reset->hash, code.digest, sizeof(reset->hash));
     reset->state = state;
     reset->owner = reset->mail->owner = owner;
     memcpy(reset->user_id, reset->mail->user_id, sizeof(reset->user_id));

@@ -110,6 +110,7 @@ struct mail *letter_reset(struct dispatch *dispatch, const struct account *accou
         return NULL;
     }
     struct mail *mail = letter.mail;
+    mail->version = account->password_index;
     buf_printf(&letter.url, "#invite=%s&user=%s", code, mail->user_id);
     buf_printf(&mail->subject, "Reset your password for %s", letter.site);
     add_subject_as_heading(mail);

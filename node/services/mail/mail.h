@@ -57,7 +57,8 @@ struct mail *mail_create_notice(struct dispatch *dispatch, const struct account 
  */
 struct mail *mail_create_reset_notice(struct dispatch *dispatch, const struct account *account,
                                       struct bytes email);
-/* As mail_send(), but reports a mail that cannot be queued. Accepts NULL. */
+/* Takes a notice, and sends it even if this node is lost. Its text enters the log, so it has no
+ * code, and it must suit mail/plain.h. Accepts NULL. */
 void mail_send_in_background(struct dispatch *dispatch, struct mail *mail);
 
 /* ---- for the daemon ---- */
@@ -71,5 +72,7 @@ struct mail_settings {
 
 /* Replaces the settings, and takes the reference to their relay. Any thread. */
 void dispatch_set_mail(struct dispatch *dispatch, const struct mail_settings *settings);
+/* Resumes unsent resets and notices. After dispatch_attach(). Errors: ERR_NOMEM. */
+int dispatch_start_mail(struct dispatch *dispatch);
 
 #endif

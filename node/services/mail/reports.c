@@ -23,8 +23,7 @@ static void forget_note(struct node_request *request)
     free(proposal);
 }
 
-/* If this fails, the node's log still has the line. */
-static void note(struct mail_state *state, const struct mail_change *change)
+void mail_note(struct mail_state *state, const struct mail_change *change)
 {
     struct mail_proposal *proposal = calloc(1, sizeof(*proposal));
     if (proposal != NULL) {
@@ -50,14 +49,21 @@ static void report_failure(struct mail_state *state, struct log_limit *limit, co
     if (!passes) {
         return;
     }
-    log_warn("mail", "a mail was not sent", LOG_STR("event", "mail_failed"),
-             LOG_STR("purpose", purpose), LOG_STR("user", user_id), LOG_STR("error", error),
-             LOG_U64("suppressed", suppressed));
-    note(state, &(struct mail_change){.operation = MAIL_NOTE_FAILURE,
-                                      .user_id = bytes_of_text(user_id),
-                                      .email = bytes_of_text(strchr(error, '@') != NULL ? to : ""),
-                                      .purpose = bytes_of_text(purpose),
-                                      .error = bytes_of_text(error)});
+    if (limit == &state->given_up) {
+        log_warn("mail", "a mail was given up", LOG_STR("event", "mail_given_up"),
+                 LOG_STR("purpose", purpose), LOG_STR("user", user_id), LOG_STR("error", error),
+                 LOG_U64("suppressed", suppressed));
+    } else {
+        log_warn("mail", "a mail was not sent", LOG_STR("event", "mail_failed"),
+                 LOG_STR("purpose", purpose), LOG_STR("user", user_id), LOG_STR("error", error),
+                 LOG_U64("suppressed", suppressed));
+    }
+    mail_note(state,
+              &(struct mail_change){.operation = MAIL_NOTE_FAILURE,
+                                    .user_id = bytes_of_text(user_id),
+                                    .email = bytes_of_text(strchr(error, '@') != NULL ? to : ""),
+                                    .purpose = bytes_of_text(purpose),
+                                    .error = bytes_of_text(error)});
 }
 
 static void report_success(struct mail_state *state)
@@ -70,7 +76,7 @@ static void report_success(struct mail_state *state)
     state->next_success_ns = is_due ? now_ns + SUCCESS_INTERVAL_NS : state->next_success_ns;
     pthread_mutex_unlock(&state->lock);
     if (is_due) {
-        note(state, &(struct mail_change){.operation = MAIL_NOTE_SUCCESS});
+        mail_note(state, &(struct mail_change){.operation = MAIL_NOTE_SUCCESS});
     }
 }
 
@@ -90,6 +96,14 @@ void mail_report_attempt(void *context, const struct mail *mail)
         report_failure(state, &state->failures[mail->lane], is_one_of_many ? "" : mail->user_id,
                        mail->purpose, mail->user_id, mail->to, mail->error);
     }
+}
+
+void mail_report_given_up(struct mail_state *state, const char *purpose, const char *user_id,
+                          const char *cause)
+{
+    char error[MAIL_ERROR_BYTES_MAX + 1];
+    (void)snprintf(error, sizeof(error), "given up: %s", cause);
+    report_failure(state, &state->given_up, user_id, purpose, user_id, "", error);
 }
 
 void mail_report_drop(struct mail_state *state, const char *purpose, const char *user_id,

@@ -9,5 +9,12 @@ void mail_report_attempt(void *context, const struct mail *mail);
 /* For a mail that nobody waits for, and that never reaches the queue. */
 void mail_report_drop(struct mail_state *state, const char *purpose, const char *user_id,
                       const char *error);
+/* For a reset or a notice that no node will try again. */
+void mail_report_given_up(struct mail_state *state, const char *purpose, const char *user_id,
+                          const char *cause);
+
+struct mail_change;
+/* Proposes the change, and ignores the result. Takes no lock of the state. */
+void mail_note(struct mail_state *state, const struct mail_change *change);
 
 #endif

@@ -2,7 +2,7 @@
 #include "base/errors.h"
 #include "chat/organization/organization.h"
 #include "chat/records/record_queries.h"
-#include "services/mail/reports.h"
+#include "services/mail/state.h"
 
 struct mail_options mail_options_of(const struct dispatch *dispatch)
 {
@@ -22,28 +22,13 @@ void dispatch_set_mail(struct dispatch *dispatch, const struct mail_settings *se
                                            .delay_ns = settings->delay_ns,
                                            .missed_per_day = settings->missed_per_day,
                                            .includes_text = settings->includes_text};
+    pthread_cond_signal(&state->outbox_changed);
     pthread_mutex_unlock(&state->lock);
 }
 
 int mail_send(struct dispatch *dispatch, struct mail *mail)
 {
     return mail != NULL ? mailer_submit(mail_state_of(dispatch)->mailer, mail) : ERR_NOMEM;
-}
-
-void mail_send_in_background(struct dispatch *dispatch, struct mail *mail)
-{
-    if (mail == NULL) {
-        return;
-    }
-    const char *purpose = mail->purpose;
-    char user_id[sizeof(mail->user_id)];
-    memcpy(user_id, mail->user_id, sizeof(user_id));
-    const int rc = mail_send(dispatch, mail);
-    if (rc != 0) {
-        mail_report_drop(mail_state_of(dispatch), purpose, user_id,
-                         rc == ERR_CLOSED ? "the node is shutting down"
-                                          : "too many mails were waiting for the relay");
-    }
 }
 
 bool mail_check_enabled(struct work *work)

@@ -1,6 +1,7 @@
 /* The methods and the life of the service `mail`. */
 #include "chat/record_codec.h"
 #include "dispatch/command_rows.h"
+#include "services/mail/outbox.h"
 #include "services/mail/reports.h"
 
 extern const struct command_rule mail_rules[];
@@ -39,6 +40,8 @@ static int start(struct dispatch *dispatch, void *context)
     state->dispatch = dispatch;
     pthread_mutex_init(&state->lock, NULL);
     list_init(&state->resets);
+    list_init(&state->held);
+    pthread_cond_init(&state->outbox_changed, NULL);
     list_init(&state->awaited);
     pthread_cond_init(&state->awaited_changed, NULL);
     reset_queue_init(&state->requested, mail_consider_reset, state);
@@ -56,6 +59,7 @@ static void stop(void *context)
 {
     struct mail_state *state = context;
     reset_queue_stop(&state->requested);
+    mail_outbox_stop(state);
     mailer_stop(state->mailer);
 }
 
@@ -66,6 +70,7 @@ static void finish(void *context)
     reset_queue_finish(&state->requested);
     mailer_destroy(state->mailer);
     pthread_cond_destroy(&state->awaited_changed);
+    pthread_cond_destroy(&state->outbox_changed);
     pthread_mutex_destroy(&state->lock);
 }
 

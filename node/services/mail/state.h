@@ -20,12 +20,16 @@ struct mail_state {
     struct mailer *mailer;
     struct metric_source metrics;
     struct reset_queue requested;
+    pthread_t outbox_thread;
+    bool has_outbox_thread;
+    atomic_bool is_stopping;
     pthread_mutex_t lock; /* guards the rest */
     struct mail_options options;
     struct mail_figures figures;
     /* reports.c */
     struct log_limit failures[MAIL_LANES];
     struct log_limit drops;
+    struct log_limit given_up;
     int64_t last_sent_ms;
     uint64_t next_success_ns; /* an earlier success is not worth a log entry */
     /* awaited.c */
@@ -34,6 +38,9 @@ struct mail_state {
     bool is_watching;
     /* handlers_reset.c */
     struct list resets;
+    /* outbox.c */
+    struct list held;
+    pthread_cond_t outbox_changed;
 };
 
 static inline struct mail_state *mail_state_of(const struct dispatch *dispatch)

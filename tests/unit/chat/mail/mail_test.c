@@ -264,9 +264,53 @@ static void test_an_admin_at_the_limit_can_replace_an_invite_by_mail(void **stat
     fixture_close(&f);
 }
 
+static struct command takeover(unsigned former, unsigned code, int64_t timestamp_ms,
+                               struct buf *memory)
+{
+    uint8_t proof[ACCOUNT_HASH_BYTES];
+    struct command command;
+    memcpy(proof, hash_of(former).data, sizeof(proof));
+    buf_reset(memory);
+    mail_encode_command(&(struct mail_change){MAIL_TAKE_OWED, bytes_of_text("ann"), hash_of(code),
+                                              .proof = {proof, sizeof(proof)}},
+                        memory);
+    assert_int_equal(command_decode(buf_bytes(memory), &command), 0);
+    command.timestamp_ms = timestamp_ms;
+    return command;
+}
+
+static void test_an_unsent_reset_is_taken_over_once_after_its_lease(void **state)
+{
+    const int64_t due_ms = NOW_MS + (int64_t)MAIL_LEASE_MIN_MS;
+    struct fixture f;
+    struct buf memory = {0};
+    struct command finalize;
+    open_confirmed(&f);
+    NO_EFFECT_OF(&f, takeover(20, 30, due_ms, &memory), COMMAND_REFUSED);
+    buf_reset(&memory);
+    finalize_encode_command(COMMAND_RESTRICTIONS_FORMAT, &memory);
+    assert_int_equal(command_decode(buf_bytes(&memory), &finalize), 0);
+    assert_int_equal(apply(&f, finalize).outcome, COMMAND_OK);
+    for (unsigned i = 0; i < MAIL_PER_HOUR_MAX; i++) {
+        DO(&f, MAIL_REQUEST_RESET, 20 + i, "a@b", NOW_MS);
+    }
+    DO(&f, MAIL_RENEW_OWED, 21, "", NOW_MS + 1);
+    DO(&f, MAIL_SETTLE_OWED, 22, "", NOW_MS + 1);
+    NO_EFFECT_OF(&f, command_of(MAIL_RENEW_OWED, 22, "", NOW_MS + 1), COMMAND_OK);
+    assert_int_equal(apply(&f, takeover(20, 30, due_ms, &memory)).outcome, COMMAND_OK);
+    assert_true(has_token(&f, 30));
+    NO_EFFECT_OF(&f, takeover(20, 30, due_ms, &memory), COMMAND_OK);
+    for (unsigned i = 0; i < MAIL_PER_HOUR_MAX; i++) {
+        NO_EFFECT_OF(&f, takeover(20 + i, 31, due_ms, &memory), COMMAND_MAIL_CODE_INVALID);
+    }
+    buf_finish(&memory);
+    fixture_close(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_an_unsent_reset_is_taken_over_once_after_its_lease),
         cmocka_unit_test(test_an_admin_at_the_limit_can_replace_an_invite_by_mail),
         cmocka_unit_test(test_any_hour_has_three_resets_and_each_lasts_an_hour),
         cmocka_unit_test(test_single_sign_on_sets_an_address_with_its_own_recent_session),

@@ -375,6 +375,13 @@ static inline void samples_index_addresses(struct chat *chat, int64_t now_ms)
     samples_take(chat, &entry, now_ms);
     finalize_encode_command(COMMAND_RESTRICTIONS_FORMAT, &entry);
     samples_take(chat, &entry, now_ms);
+    mail_encode_command(&(struct mail_change){MAIL_OWE_NOTICE,
+                                              bytes_of_text("mailed"),
+                                              {code, sizeof(code)},
+                                              .email = {"a@b", 3},
+                                              .error = {"text", 4}},
+                        &entry);
+    samples_take(chat, &entry, now_ms);
 }
 
 static inline void samples_apply(struct samples *samples, struct store *store,

@@ -1,0 +1,401 @@
+/* Holds this node's resets and notices until they end, and takes over those of lost nodes. */
+#include "services/mail/outbox.h"
+
+#include "base/errors.h"
+#include "base/log.h"
+#include "base/random.h"
+#include "base/table_hash.h"
+#include "base/thread.h"
+#include "chat/accounts/account_queries.h"
+#include "chat/mail/mail.h"
+#include "chat/records/record_queries.h"
+#include "mail/plain.h"
+#include "services/mail/letters.h"
+#include "services/mail/proposals.h"
+#include "services/mail/reports.h"
+
+#include <stdlib.h>
+
+#define POLL_NS NS_PER_S
+#define SCAN_MAX 128 /* records in one poll */
+
+/* The context of a mail. */
+struct held {
+    struct list link; /* in state->held */
+    struct mail_state *state;
+    struct mail *mail;
+    struct mail_proposal proposal; /* that precedes the sending */
+    char user_id[MAIL_USER_ID_BYTES_MAX + 1];
+    uint8_t hash[ACCOUNT_HASH_BYTES];
+    uint8_t former_hash[ACCOUNT_HASH_BYTES]; /* of the record that it takes over */
+    bool is_reset;
+    bool is_stored;
+    /* Under the state's lock. A follower may apply these late, so absence alone says nothing. */
+    bool has_seen_record;
+    bool has_seen_link;
+};
+
+static bool has_records(const struct mail_state *state)
+{
+    struct store_meta meta;
+    chat_get_meta(state->dispatch->chat, &meta);
+    return meta.command_format >= COMMAND_RESTRICTIONS_FORMAT;
+}
+
+static struct mail_change change_of(const struct held *held, enum mail_operation operation)
+{
+    return (struct mail_change){.operation = operation,
+                                .user_id = bytes_of_text(held->user_id),
+                                .hash = {held->hash, sizeof(held->hash)}};
+}
+
+/* ---- a mail of this node ---- */
+
+/* With the lock held. False: its record or its link has ended. Only the numbers of `owed` are
+ * valid, and zero without a record. After an error of the store, the mail is sent. */
+static bool observe(struct held *held, struct mail_owed *owed)
+{
+    struct chat *chat = held->state->dispatch->chat;
+    uint8_t subject[ACCOUNT_KEY_BYTES];
+    account_subject_key(bytes_of_text(held->user_id), subject);
+    *owed = (struct mail_owed){0};
+    int rc = CHAT_FIND(chat, NULL, owed, mail_owed_record, subject, held->hash);
+    held->has_seen_record |= rc == 0;
+    if (rc == ERR_NOT_FOUND && held->has_seen_record) {
+        return false;
+    }
+    if (!held->is_reset) {
+        return true;
+    }
+    struct buf memory = {0};
+    struct account_token link;
+    rc = chat_find_token(chat, held->hash, &memory, &link);
+    buf_finish(&memory);
+    held->has_seen_link |= rc == 0 || held->has_seen_record;
+    return rc != ERR_NOT_FOUND || !held->has_seen_link;
+}
+
+static bool is_current(const struct mail *mail)
+{
+    struct held *held = mail->context;
+    struct mail_owed owed;
+    pthread_mutex_lock(&held->state->lock);
+    const bool is_owed = observe(held, &owed);
+    pthread_mutex_unlock(&held->state->lock);
+    if (!is_owed || !held->is_reset) {
+        return is_owed;
+    }
+    struct buf memory = {0};
+    struct account account;
+    const int rc = chat_find_account(held->state->dispatch->chat, bytes_of_text(mail->user_id),
+                                     &memory, &account);
+    bool is_open = rc != ERR_NOT_FOUND;
+    if (rc == 0) {
+        is_open = mail_may_reset(&account) && account.password_index == mail->version;
+    }
+    buf_finish(&memory);
+    return is_open;
+}
+
+static void release(struct held *held)
+{
+    pthread_mutex_lock(&held->state->lock);
+    list_remove(&held->link);
+    pthread_mutex_unlock(&held->state->lock);
+    mail_proposal_finish(&held->proposal);
+    free(held);
+}
+
+static void postpone(struct held *held)
+{
+    log_info("mail", "a mail is left for the leader to send", LOG_STR("event", "mail_postponed"),
+             LOG_STR("user", held->user_id));
+    release(held);
+}
+
+static void on_done(const struct mail *mail)
+{
+    struct held *held = mail->context;
+    struct mail_state *state = held->state;
+    const bool has_failed = mail->outcome != MAIL_ACCEPTED && !mail->is_withdrawn;
+    const bool is_interrupted =
+        has_failed && mail->outcome != MAIL_REJECTED && atomic_load(&state->is_stopping);
+    if (is_interrupted && held->is_stored) {
+        postpone(held);
+        return;
+    }
+    if (has_failed) {
+        mail_report_given_up(state, mail->purpose, mail->user_id,
+                             is_interrupted                   ? "the node is shutting down"
+                             : mail->outcome == MAIL_REJECTED ? "it was refused permanently"
+                                                              : "its attempts or its time ran out");
+    }
+    if (has_records(state)) {
+        const struct mail_change change = change_of(held, MAIL_SETTLE_OWED);
+        mail_note(state, &change);
+    }
+    release(held);
+}
+
+/* Takes the mail. NULL: it has been dropped. `former_hash` may be NULL. */
+static struct held *hold(struct mail_state *state, struct mail *mail, const uint8_t *hash,
+                         const uint8_t *former_hash)
+{
+    struct held *held = calloc(1, sizeof(*held));
+    if (held == NULL) {
+        mail_report_drop(state, mail->purpose, mail->user_id, "out of memory");
+        mail_destroy(mail);
+        return NULL;
+    }
+    held->state = state;
+    held->mail = mail;
+    held->is_reset = strcmp(mail->purpose, "reset") == 0;
+    memcpy(held->user_id, mail->user_id, sizeof(held->user_id));
+    memcpy(held->hash, hash, sizeof(held->hash));
+    memcpy(held->former_hash, former_hash != NULL ? former_hash : hash, sizeof(held->former_hash));
+    mail->context = held;
+    mail->is_current = is_current;
+    mail->done = on_done;
+    pthread_mutex_lock(&state->lock);
+    list_push_back(&state->held, &held->link);
+    pthread_mutex_unlock(&state->lock);
+    return held;
+}
+
+static void submit(struct held *held)
+{
+    const char *purpose = held->mail->purpose;
+    const int rc = mail_send(held->state->dispatch, held->mail);
+    if (rc != 0 && held->is_stored) {
+        postpone(held);
+    } else if (rc != 0) {
+        mail_report_drop(held->state, purpose, held->user_id,
+                         rc == ERR_CLOSED ? "the node is shutting down"
+                                          : "too many mails were waiting for the relay");
+        release(held);
+    }
+}
+
+/* A new notice is sent even without a record. */
+static void on_stored(struct node_request *request)
+{
+    struct held *held = CONTAINER_OF(request, struct held, proposal.request);
+    const bool is_new = memcmp(held->hash, held->former_hash, sizeof(held->hash)) == 0;
+    held->is_stored = request->outcome == NODE_OK && request->result.outcome == COMMAND_OK;
+    if (held->is_stored || is_new) {
+        submit(held);
+    } else {
+        mail_destroy(held->mail);
+        release(held);
+    }
+}
+
+void mail_outbox_send_reset(struct mail_state *state, struct mail *mail, const uint8_t *hash)
+{
+    struct held *held = hold(state, mail, hash, NULL);
+    if (held != NULL) {
+        held->is_stored = has_records(state);
+        submit(held);
+    }
+}
+
+void mail_send_in_background(struct dispatch *dispatch, struct mail *mail)
+{
+    if (mail == NULL) {
+        return;
+    }
+    uint8_t hash[ACCOUNT_HASH_BYTES];
+    random_bytes(hash, sizeof(hash));
+    memcpy(mail->id, hash, sizeof(mail->id));
+    struct held *held = hold(mail_state_of(dispatch), mail, hash, NULL);
+    if (held == NULL) {
+        return;
+    }
+    struct mail_change change = change_of(held, MAIL_OWE_NOTICE);
+    change.email = bytes_of_text(mail->to);
+    change.error = mail_plain_text(mail);
+    if (has_records(held->state) &&
+        change.email.size + change.error.size <= MAIL_NOTICE_BYTES_MAX) {
+        mail_encode_command(&change, &held->proposal.command);
+        mail_propose(dispatch, &held->proposal, NODE_OWNER_JOBS, on_stored);
+    } else {
+        submit(held);
+    }
+}
+
+/* `now_ms` is 0 while nothing can be proposed. */
+static void renew_leases(struct mail_state *state, uint64_t now_ms)
+{
+    pthread_mutex_lock(&state->lock);
+    LIST_FOR_EACH (link, &state->held) {
+        struct held *held = LIST_ENTRY(link, struct held, link);
+        struct mail_owed owed;
+        if (observe(held, &owed) && owed.lease_ms != 0 &&
+            owed.lease_ms < now_ms + MAIL_LEASE_MIN_MS / 2) {
+            const struct mail_change change = change_of(held, MAIL_RENEW_OWED);
+            mail_note(state, &change);
+        }
+    }
+    pthread_mutex_unlock(&state->lock);
+}
+
+/* ---- the mails of lost nodes ---- */
+
+static bool is_held(struct mail_state *state, struct bytes hash)
+{
+    bool is_found = false;
+    pthread_mutex_lock(&state->lock);
+    LIST_FOR_EACH (link, &state->held) {
+        const struct held *held = LIST_ENTRY(link, struct held, link);
+        is_found |= memcmp(held->hash, hash.data, hash.size) == 0 ||
+                    memcmp(held->former_hash, hash.data, hash.size) == 0;
+    }
+    pthread_mutex_unlock(&state->lock);
+    return is_found;
+}
+
+/* A reset gets a new Message-ID, since its link is new. Errors: ERR_NOT_FOUND (the link has ended),
+ * ERR_NOMEM, those of the store. */
+static int rewrite(struct dispatch *dispatch, const struct mail_owed *owed, const char *code,
+                   struct mail **out)
+{
+    if (owed->text.size > 0) {
+        *out = mail_create(MAIL_BACKGROUND, "notice", owed->email, owed->user_id);
+        if (*out == NULL) {
+            return ERR_NOMEM;
+        }
+        memcpy((*out)->id, owed->first_hash.data, MAIL_ID_BYTES);
+        mail_set_plain_text(*out, owed->text);
+        return 0;
+    }
+    struct buf memory[2] = {0};
+    struct account_token link;
+    struct account account;
+    int rc = chat_find_token(dispatch->chat, owed->hash.data, &memory[0], &link);
+    if (rc == 0) {
+        rc = chat_find_account(dispatch->chat, owed->user_id, &memory[1], &account);
+    }
+    if (rc == 0 && !mail_is_link_open(owed, &link, &account)) {
+        rc = ERR_NOT_FOUND;
+    }
+    if (rc == 0) {
+        *out = letter_reset(dispatch, &account, code);
+        rc = *out != NULL ? 0 : ERR_NOMEM;
+    }
+    buf_finish(&memory[0]);
+    buf_finish(&memory[1]);
+    return rc;
+}
+
+static void settle(struct mail_state *state, const struct mail_owed *owed)
+{
+    mail_note(state, &(struct mail_change){.operation = MAIL_SETTLE_OWED,
+                                           .user_id = owed->user_id,
+                                           .hash = owed->hash});
+}
+
+static void take_over(struct mail_state *state, const struct mail_owed *owed, uint64_t now_ms)
+{
+    struct auth_secret code;
+    struct mail *mail = NULL;
+    if (auth_create_secret(AUTH_INVITE_PREFIX, &code) != 0) {
+        return;
+    }
+    const int rc = rewrite(state->dispatch, owed, code.text, &mail);
+    if (rc == ERR_NOT_FOUND) {
+        settle(state, owed);
+    }
+    if (rc != 0) {
+        return;
+    }
+    const uint64_t end_ms =
+        owed->created_ms + (owed->text.size > 0 ? MAIL_NOTICE_SENDING_MS : MAIL_RESET_SENDING_MS);
+    if (now_ms >= end_ms) {
+        mail_report_given_up(state, mail->purpose, mail->user_id,
+                             "its time ran out before a node could resume it");
+        settle(state, owed);
+        mail_destroy(mail);
+        return;
+    }
+    mail->deadline_ns = clock_monotonic_ns(clock_system()) + (end_ms - now_ms) * NS_PER_MS;
+    mail->owner = (uint32_t)table_hash(owed->user_id.data, owed->user_id.size);
+    /* Half of the queue stays free for new requests. */
+    if (!mailer_has_room(state->mailer, mail, MAILER_QUEUE_MAX / 2, 0)) {
+        mail_destroy(mail);
+        return;
+    }
+    struct held *held = hold(state, mail, code.digest, owed->hash.data);
+    if (held != NULL) {
+        struct mail_change change = change_of(held, MAIL_TAKE_OWED);
+        change.proof = owed->hash;
+        mail_encode_command(&change, &held->proposal.command);
+        mail_propose(state->dispatch, &held->proposal, NODE_OWNER_JOBS, on_stored);
+    }
+}
+
+static void scan(struct mail_state *state, struct record_key *cursor, uint64_t now_ms)
+{
+    const struct record_key prefix = RECORD_PREFIX(mail_owed_record);
+    struct buf value = {0};
+    for (size_t i = 0; i < SCAN_MAX; i++) {
+        struct mail_owed owed;
+        if (chat_next_record(state->dispatch->chat, &prefix, cursor, &value) != 0) {
+            cursor->size = 0;
+            break;
+        }
+        if (RECORD_DECODE(mail_owed_record, buf_bytes(&value), &owed) == 0 &&
+            owed.lease_ms <= now_ms && !is_held(state, owed.hash)) {
+            take_over(state, &owed, now_ms);
+        }
+    }
+    buf_finish(&value);
+}
+
+/* ---- the thread ---- */
+
+static void *run_thread(void *context)
+{
+    struct mail_state *state = context;
+    struct record_key cursor = {0};
+    pthread_mutex_lock(&state->lock);
+    while (!atomic_load(&state->is_stopping)) {
+        if (!state->options.is_on) {
+            pthread_cond_wait(&state->outbox_changed, &state->lock);
+            continue;
+        }
+        if (thread_wait_until(&state->outbox_changed, &state->lock,
+                              clock_monotonic_ns(clock_system()) + POLL_NS)) {
+            continue;
+        }
+        pthread_mutex_unlock(&state->lock);
+        struct node_status node;
+        node_get_status(state->dispatch->node, &node);
+        const uint64_t now_ms = node.is_ready ? (uint64_t)node.log_time_ms : 0;
+        renew_leases(state, now_ms);
+        if (node.raft.role == RAFT_LEADER) {
+            scan(state, &cursor, now_ms);
+        }
+        pthread_mutex_lock(&state->lock);
+    }
+    pthread_mutex_unlock(&state->lock);
+    return NULL;
+}
+
+int dispatch_start_mail(struct dispatch *dispatch)
+{
+    struct mail_state *state = mail_state_of(dispatch);
+    const int rc = thread_start_masked(&state->outbox_thread, "outbox", run_thread, state);
+    state->has_outbox_thread = rc == 0;
+    return rc;
+}
+
+void mail_outbox_stop(struct mail_state *state)
+{
+    pthread_mutex_lock(&state->lock);
+    const bool is_first = !atomic_exchange(&state->is_stopping, true);
+    pthread_cond_signal(&state->outbox_changed);
+    pthread_mutex_unlock(&state->lock);
+    if (is_first && state->has_outbox_thread) {
+        pthread_join(state->outbox_thread, NULL);
+    }
+}

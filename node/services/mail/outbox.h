@@ -1,0 +1,17 @@
+/* Resets and notices on their way. From format 12 on each has a record (struct mail_owed), whose
+ * lease its node renews. The leader takes over those whose lease has ended. Any thread. */
+#ifndef RAFTOGRAM_SERVICES_MAIL_OUTBOX_H
+#define RAFTOGRAM_SERVICES_MAIL_OUTBOX_H
+
+#include <stdint.h>
+
+struct mail;
+struct mail_state;
+
+/* Before the mailer stops. May be repeated. */
+void mail_outbox_stop(struct mail_state *state);
+
+/* Takes the mail of a committed MAIL_REQUEST_RESET. Its version is the account's password_index. */
+void mail_outbox_send_reset(struct mail_state *state, struct mail *mail, const uint8_t *hash);
+
+#endif

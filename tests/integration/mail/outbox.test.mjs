@@ -1,0 +1,101 @@
+// Resets and notices outlast the node that was sending them.
+// Long: waits for leases of 10 s.
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { Team, bearer } from '../lib/accounts.mjs';
+import { until } from '../lib/cluster.mjs';
+import { exchange } from '../lib/http.mjs';
+import { PASSWORD } from '../lib/logins.mjs';
+import { Relay, codeIn, needsRelay } from '../lib/relay.mjs';
+import { HTTP_SECTION } from './mailing.mjs';
+
+const DEFER = { at: 'RCPT', reply: '450 4.2.0 greylisted' };
+/** @param {string} name */
+const at = (name) => `${name}@example.com`;
+
+/**
+ * @param {import('node:test').TestContext} t
+ * @param {{size: number, maxFormat?: number}} options
+ * @param {string[]} people
+ */
+async function open(t, options, people) {
+  const relay = await Relay.start();
+  const team = await Team.create({ ...options, extra: `${HTTP_SECTION}${relay.section()}` });
+  t.after(() => Promise.all([team.destroy(), relay.stop()]));
+  await team.start();
+  if (!options.maxFormat) await team.call(team.operator, 'FinalizeUpgrade', {});
+  const sessions = {};
+  for (const userId of people) {
+    await team.call(team.root, 'CreateInvite', { roles: ['member'], email: at(userId), isMailed: true });
+    const code = codeIn(await relay.next(at(userId)), 'invite');
+    sessions[userId] = bearer((await team.call({}, 'Register', { code, userId, password: PASSWORD })).token);
+  }
+  const leader = await team.cluster.leader();
+  const [node = leader] = team.cluster.followersOf(leader);
+  const call = (caller, method, request = {}) => team.connect(leader, caller, method, request);
+  return {
+    relay, team, node, sessions, call,
+    request: async (login) => {
+      await team.connect(node, {}, 'RequestPasswordReset', { login });
+      await relay.untilRuled(at(login));
+    },
+    links: async (userId) => (await call(sessions[userId], 'ListTokens')).tokens.filter(({ usesLeft }) => usesLeft > 0),
+    drained: () => until('an empty queue', async () =>
+      /^raftogram_mail_queued 0/m.test((await exchange(leader, '/metrics', { headers: team.root })).bytes), { every: 250 }),
+  };
+}
+
+describe('unsent resets and notices', { ...needsRelay(), concurrency: true }, () => {
+  for (const [size, signal] of [[1, 'SIGTERM'], [3, 'SIGKILL']]) {
+    test(`they arrive after a ${signal} to one node of ${size}, unless they have ended`, async (t) => {
+      const { relay, team, node, sessions, call, request, links, drained } = await open(t, { size }, ['ann', 'bob', 'revoked', 'erased']);
+      const codes = [];
+      for (const id of ['erased', 'bob']) {
+        await call(sessions[id], 'SetEmail', { email: at(`${id}2`), password: PASSWORD });
+        codes.push(codeIn(await relay.next(at(`${id}2`)), 'confirm'));
+      }
+      await relay.rule(DEFER);
+      for (const code of codes) await team.connect(node, {}, 'ConfirmEmail', { code });
+      await relay.untilRuled(at('bob'));
+      for (const id of ['revoked', 'ann']) await request(id);
+      await call(sessions.revoked, 'RevokeToken', { tokenId: (await links('revoked'))[0].tokenId });
+      await call(team.root, 'SetDisabled', { userId: 'erased', isDisabled: true });
+      await call(team.root, 'EraseUser', { userId: 'erased' });
+      await node.process.stop(signal);
+      await relay.rule();
+      if (size === 1) team.cluster.startNode(0);
+
+      const notice = await relay.next(at('bob'));
+      assert.equal(notice.subject, 'Your address for chat.example.com has changed');
+      assert.match(notice.text, /is now bob2@example\.com[^]*tell an admin/);
+      const code = codeIn(await relay.next(at('ann')), 'invite');
+      assert.equal(new Set((await links('ann')).map(({ expiresUnixMs }) => expiresUnixMs)).size, 1);
+      await drained();
+      assert.deepEqual(['ann', 'bob', 'revoked', 'erased'].map((id) => relay.to(at(id)).length), [2, 2, 1, 1]);
+      assert.equal((await call({}, 'Register', { code, password: PASSWORD })).user.userId, 'ann');
+    });
+  }
+
+  test('a follower keeps its deferred mail, and two addresses that stall do not hold it', async (t) => {
+    const { relay, team, node, sessions, call, request, links } = await open(t, { size: 3 }, ['ann', 'slow1', 'slow2']);
+    await relay.rule({ at: 'RCPT', to: 'slow' }, { ...DEFER, times: 2 });
+    for (const id of ['slow1', 'slow2', 'ann']) await request(id);
+    await call(sessions.slow1, 'RevokeToken', { tokenId: (await links('slow1'))[0].tokenId });
+    await relay.next(at('ann'));
+    assert.equal((await links('ann')).length, 1);
+    await relay.rule();
+    await until('an empty queue', async () => /^raftogram_mail_queued 0/m.test((await exchange(node, '/metrics', { headers: team.root })).bytes));
+    await relay.next(at('slow2'));
+    assert.deepEqual(['ann', 'slow1', 'slow2'].map((id) => relay.to(at(id)).length), [2, 1, 2]);
+  });
+
+  test('before format 12, a mail that is given up says so', async (t) => {
+    const { relay, team, node, call, request } = await open(t, { size: 1, maxFormat: 11 }, ['ann', 'bob']);
+    await relay.rule({ at: 'RCPT', to: at('bob'), reply: '550 5.1.1 unknown' }, DEFER);
+    for (const id of ['bob', 'ann']) await request(id);
+    await until('the failure', async () =>
+      (await call(team.root, 'GetMailStatus')).failures?.some(({ userId, error }) => userId === 'bob' && error.startsWith('given up: ')));
+    await team.cluster.stopNode(0);
+    await node.process.event('mail_given_up', { user: 'ann', error: 'given up: the node is shutting down' });
+  });
+});
