@@ -61,6 +61,9 @@ void ws_append_hello(const struct client_host *host, struct buf *out)
     if (options->tls != NULL) {
         buf_append_text(out, ",\"hasTls\":true");
     }
+    if (options->forbids_offline_copy) {
+        buf_append_text(out, ",\"forbidsOfflineCopy\":true");
+    }
     if (options->has_slack) {
         buf_append_text(out, ",\"hasSlack\":true");
     }

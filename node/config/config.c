@@ -290,6 +290,13 @@ static const struct config_key http_keys[] = {
     LISTENER("probe_bind_addr", struct config, http_probe_bind_addr, false),
     LISTENER("redirect_bind_addr", struct config, http_redirect_bind_addr, false),
     {
+        .name = "offline_copy",
+        .kind = CONFIG_BOOL,
+        .offset = offsetof(struct config, http_allows_offline_copy),
+        .reload = CONFIG_RESTART,
+        .scope = CONFIG_ALL,
+    },
+    {
         .name = "token_url",
         .kind = CONFIG_STRING,
         .offset = offsetof(struct config, http_token_url),
@@ -429,6 +436,7 @@ static void set_defaults(struct config *config)
     config_set_push_defaults(&config->push);
     config_set_mail_defaults(&config->mail);
     config->grpc_reflection = true;
+    config->http_allows_offline_copy = true;
     config->http_max_header_bytes = 32 * KIB;
     config->http_idle_timeout_ns = 120 * NS_PER_S;
     config->irc = (struct config_irc){.network_name = "raftogram"};

@@ -123,6 +123,7 @@ struct config_files {
     uint64_t max_bytes;            /* of one file */
     uint64_t quota_bytes;          /* of all; 0: files are off */
     uint64_t quota_per_user_bytes; /* 0: no limit */
+    bool has_previews;
     struct config_s3 s3;
 };
 
@@ -260,6 +261,7 @@ struct config {
     char http_token_url[CONFIG_TOKEN_URL_BYTES_MAX + 1];   /* "": the page asks for a token */
     char http_public_url[CONFIG_PUBLIC_URL_BYTES_MAX + 2]; /* "", or ends with "/" */
     uint64_t http_threads;                                 /* 0: chosen from the number of CPUs */
+    bool http_allows_offline_copy;
     uint64_t http_max_header_bytes;
     uint64_t http_idle_timeout_ns;
     char http_trusted_proxies[PROXIES_MAX][CONFIG_HOST_BYTES_MAX + 1];

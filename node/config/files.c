@@ -9,6 +9,13 @@ static const struct config_key keys[] = {
     NUMBER("quota_per_user", struct config_files, quota_per_user_bytes, CONFIG_SIZE, 0, UINT64_MAX,
            CONFIG_RESTART, CONFIG_ALL),
     {
+        .name = "previews",
+        .kind = CONFIG_BOOL,
+        .offset = offsetof(struct config_files, has_previews),
+        .reload = CONFIG_RESTART,
+        .scope = CONFIG_ALL,
+    },
+    {
         .name = "s3",
         .kind = CONFIG_SECTION,
         .offset = offsetof(struct config_files, s3),
@@ -21,6 +28,7 @@ void config_set_files_defaults(struct config_files *files)
 {
     *files = (struct config_files){
         .max_bytes = 25 * MIB,
+        .has_previews = true,
         .s3 = {.region = CONFIG_S3_REGION_DEFAULT, .keep_deleted_ns = 7 * DAY_NS},
     };
 }

@@ -374,6 +374,7 @@ static int start_frontends(struct daemon *daemon, char *error, size_t error_size
         .tls = daemon->tls,
         .web_root = config->http_web_root,
         .token_url = config->http_token_url,
+        .forbids_offline_copy = !config->http_allows_offline_copy,
         .public_url = config->http_public_url,
         .has_reflection = config->grpc_reflection,
         .has_mcp = config->mcp_enabled,
