@@ -94,8 +94,14 @@ def qrcode_files(read: Reader) -> dict[str, str]:
     return {"qrcode.js": "// @ts-nocheck\n" + text, "LICENSE.txt": f"{holder[0].strip()}\n{terms}"}
 
 
+def signals_files(read: Reader) -> dict[str, str]:
+    text = re.sub(r"//# sourceMappingURL=.*", "", read("dist/signals-core.mjs"))
+    return {"signals.js": "// @ts-nocheck\n" + text.rstrip() + "\n"}
+
+
 def main() -> None:
-    makers = {"emoji": emoji_files, "highlight": highlight_files, "markdown": markdown_files, "qrcode": qrcode_files}
+    makers = {"emoji": emoji_files, "highlight": highlight_files, "markdown": markdown_files, "qrcode": qrcode_files,
+              "signals": signals_files}
     for name, package in json.loads((VENDOR / "packages.json").read_text()).items():
         with tempfile.TemporaryDirectory() as folder, tarfile.open(fetch(package, folder)) as archive:
             read = reader(archive)
