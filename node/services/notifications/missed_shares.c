@@ -9,12 +9,14 @@
 #include <sys/param.h>
 
 #define DAY_NS (86400 * NS_PER_S)
+#define YIELD_NS (DAY_NS / 2)
 
 struct share_entry {
     struct ordered_node by_key;
     struct list by_age;
     struct reader_key key[2];
     uint64_t expires_ns;
+    uint64_t yields_until_ns; /* of a recipient who has had a mail from the budget */
     struct missed_budget budget;
 };
 
@@ -64,7 +66,8 @@ bool missed_shares_take(struct missed_shares *shares, const struct reader_key *a
     const struct reader_key both[] = {*author, *recipient};
     const struct bytes pair = {both, sizeof(both)};
     evict(shares, now_ns);
-    if (ordered_find(&shares->by_key, pair) == NULL) {
+    struct ordered_node *node = ordered_find(&shares->by_key, pair);
+    if (node == NULL) {
         (void)keep(shares, pair, now_ns);
         return true;
     }
@@ -75,9 +78,16 @@ bool missed_shares_take(struct missed_shares *shares, const struct reader_key *a
     const uint64_t per_day = total_per_day == 0
                                  ? MISSED_SHARE_PER_DAY
                                  : MIN((total_per_day + 3) / 4, MISSED_SHARE_PER_DAY);
-    const bool is_within = missed_budget_allows(&entry->budget, per_day, 0, now_ns);
-    entry->budget.used += is_within;
-    return is_within;
+    /* Who was served lately leaves up to half of the burst to those who have waited longer. */
+    struct share_entry *served = CONTAINER_OF(node, struct share_entry, by_key);
+    const uint64_t left_ns = MAX(served->yields_until_ns, now_ns) - now_ns;
+    const unsigned reserved = (unsigned)(per_day / 8 * left_ns / YIELD_NS);
+    if (!missed_budget_allows(&entry->budget, per_day, reserved, now_ns)) {
+        return false;
+    }
+    entry->budget.used++;
+    served->yields_until_ns = now_ns + YIELD_NS;
+    return true;
 }
 
 void missed_shares_init(struct missed_shares *shares)

@@ -87,9 +87,30 @@ static void test_shares_take_limited_memory(void **state)
     missed_shares_finish(&shares);
 }
 
+/* An alert hook mentions ten people all day, and its creator writes to an eleventh now and then. */
+static void test_a_used_up_share_starves_no_recipient(void **state)
+{
+    struct missed_shares shares;
+    uint64_t due[11] = {0};
+    missed_shares_init(&shares);
+    for (uint64_t minute = 0; minute < 2880; minute += 5) {
+        for (size_t i = 0; i < 11; i++) {
+            if (minute >= due[i] && take(&shares, 0, i + 1, minute)) {
+                assert_in_range(minute - due[i], 0, i < 10 ? 480 : 60);
+                due[i] = minute + (i < 10 ? 60 : 360);
+            }
+        }
+    }
+    for (size_t i = 0; i < 11; i++) {
+        assert_true(due[i] >= 2400);
+    }
+    missed_shares_finish(&shares);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_used_up_share_starves_no_recipient),
         cmocka_unit_test(test_no_day_has_more_and_mail_never_stops),
         cmocka_unit_test(test_an_author_causes_one_mail_for_each_colleague_and_a_share),
         cmocka_unit_test(test_shares_take_limited_memory),
