@@ -4,12 +4,14 @@ import { mail } from '../mail/mail.js';
 import { loadSession, saveSession } from './session.js';
 
 export class AddressPrompt {
+  #namedAddress = '';
+
   /** @param {() => void} openForm */
   constructor(openForm) {
     part('address-prompt-button').addEventListener('click', openForm);
     part('address-prompt-close').addEventListener('click', () => {
       const session = loadSession();
-      if (session) saveSession({ ...session, hasDeclinedAddress: true });
+      if (session) saveSession({ ...session, dismissedAddress: this.#namedAddress });
       part('address-prompt').hidden = true;
     });
   }
@@ -18,13 +20,15 @@ export class AddressPrompt {
 
   /** @param {import('../raftogram.js').User} user who is logged in */
   show({ email, isEmailConfirmed, isExternal }) {
-    const { offeredEmail, hasDeclinedAddress = false } = loadSession() ?? {};
+    const { offeredEmail, dismissedAddress } = loadSession() ?? {};
     const canConfirm = !isExternal || offeredEmail !== undefined;
     // No password guards the address of single sign-on, so its owner is told of one that the provider does not name.
     const isOther = isExternal && isEmailConfirmed && email?.toLowerCase() !== offeredEmail?.toLowerCase();
+    this.#namedAddress = isOther ? email ?? '' : '';
+    const isDismissed = dismissedAddress === this.#namedAddress;
     const verb = email || offeredEmail ? 'Confirm' : 'Add';
     const purpose = isExternal ? 'hear of missed messages' : 'can reset a forgotten password';
-    part('address-prompt').hidden = !mail.isOn || !canConfirm || hasDeclinedAddress || !(isOther || isEmailConfirmed === false);
+    part('address-prompt').hidden = !mail.isOn || !canConfirm || isDismissed || !(isOther || isEmailConfirmed === false);
     setText(part('address-prompt-text'), isOther ? `Your missed messages are mailed to ${email}.` : `${verb} your email address, so that you ${purpose}.`);
     setText(part('address-prompt-button'), isOther ? 'Change…' : `${verb}…`);
   }

@@ -10,7 +10,7 @@
  * @property {number} [renewAtUnixMs]
  * @property {boolean} [isRenewed] it continues the session that was stored before
  * @property {{token: string, untilUnixMs: number}} [previous] the token before the last renewal, while it still works
- * @property {boolean} [hasDeclinedAddress]
+ * @property {string} [dismissedAddress] that the dismissed prompt named; empty if it asked for one
  * @property {string} [offeredEmail] set if single sign-on has confirmed no address: its suggestion, or ''
  */
 
@@ -42,9 +42,9 @@ export function loadSession() {
  * @param {Session} session
  * @returns {boolean} false if storage is full or forbidden
  */
-export function saveSession({ token, userId, expiresUnixMs, replacedByUnixMs, renewAtUnixMs, isRenewed, previous, hasDeclinedAddress, offeredEmail }) {
+export function saveSession({ token, userId, expiresUnixMs, replacedByUnixMs, renewAtUnixMs, isRenewed, previous, dismissedAddress, offeredEmail }) {
   try {
-    localStorage.setItem(KEY, JSON.stringify({ token, userId, expiresUnixMs, replacedByUnixMs, renewAtUnixMs, isRenewed, previous, hasDeclinedAddress, offeredEmail }));
+    localStorage.setItem(KEY, JSON.stringify({ token, userId, expiresUnixMs, replacedByUnixMs, renewAtUnixMs, isRenewed, previous, dismissedAddress, offeredEmail }));
     return true;
   } catch {
     return false;
