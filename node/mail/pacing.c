@@ -39,7 +39,9 @@ static void pause_bulk(struct pacing *pacing, const struct mail *mail, uint64_t 
     if (mail->lane != MAIL_BULK) {
         const uint64_t delay_ns = retry_delay_ns(mail);
         pause_ns = MIN(MAX(delay_ns, mail->retry_after_s * NS_PER_S), BULK_PAUSE_MAX_NS);
-        /* Bulk mail that waits at the limit too would take all that a rolling quota frees. */
+        /* Bulk mail that waits at the limit too would take all that a rolling quota frees.
+         * Limited attempts count here: a refusal of one address can look like a quota, and its
+         * notice must not stop all bulk mail for a day. A reset has ended by then. */
         if (pacing->bulk_pause_ns > 0 && mail->attempts < FAILURES_MAX) {
             pause_ns = MAX(pause_ns, delay_ns);
         }

@@ -307,9 +307,37 @@ static void test_an_unsent_reset_is_taken_over_once_after_its_lease(void **state
     fixture_close(&f);
 }
 
+static void test_an_account_has_a_limited_number_of_unsent_notices(void **state)
+{
+    struct fixture f;
+    struct buf memory = {0};
+    struct command command;
+    open_confirmed(&f);
+    finalize_encode_command(COMMAND_RESTRICTIONS_FORMAT, &memory);
+    assert_int_equal(command_decode(buf_bytes(&memory), &command), 0);
+    assert_int_equal(apply(&f, command).outcome, COMMAND_OK);
+    for (unsigned i = 0; i <= MAIL_OWED_MAX; i++) {
+        buf_reset(&memory);
+        mail_encode_command(&(struct mail_change){MAIL_OWE_NOTICE, bytes_of_text("ann"),
+                                                  hash_of(20 + i), .email = {"a@b", 3},
+                                                  .error = {"text", 4}},
+                            &memory);
+        assert_int_equal(command_decode(buf_bytes(&memory), &command), 0);
+        command.timestamp_ms = NOW_MS;
+        assert_int_equal(apply(&f, command).outcome,
+                         i < MAIL_OWED_MAX ? COMMAND_OK : COMMAND_TOO_MANY_MAILS);
+    }
+    DO(&f, MAIL_SETTLE_OWED, 20, "", NOW_MS);
+    assert_int_equal(apply(&f, command).outcome, COMMAND_OK);
+    NO_EFFECT_OF(&f, command, COMMAND_OK);
+    buf_finish(&memory);
+    fixture_close(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_an_account_has_a_limited_number_of_unsent_notices),
         cmocka_unit_test(test_an_unsent_reset_is_taken_over_once_after_its_lease),
         cmocka_unit_test(test_an_admin_at_the_limit_can_replace_an_invite_by_mail),
         cmocka_unit_test(test_any_hour_has_three_resets_and_each_lasts_an_hour),
