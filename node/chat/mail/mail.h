@@ -21,13 +21,17 @@
 #define MAIL_PURPOSE_BYTES_MAX 32
 #define MAIL_FAILURE_BYTES_MAX 200
 
+/* An account flag from format 12 on: it was disabled, so only ACCOUNT_HAS_PROVEN_EMAIL counts. */
+#define ACCOUNT_NEEDS_EMAIL_PROOF (UINT64_C(1) << 15)
+
 /* True if ConfirmEmail, a redeemed mailed invite or single sign-on has proven the address. An
  * account that single sign-on has created never had another source. */
 static inline bool account_has_proven_email(const struct account *account)
 {
     return account->email.size > 0 &&
            ((account->flags & ACCOUNT_HAS_PROVEN_EMAIL) != 0 ||
-            ((account->flags & ACCOUNT_IS_EXTERNAL) != 0 && account->identities.size == 0));
+            ((account->flags & ACCOUNT_IS_EXTERNAL) != 0 && account->identities.size == 0 &&
+             (account->flags & ACCOUNT_NEEDS_EMAIL_PROOF) == 0));
 }
 
 static inline bool mail_may_reset(const struct account *account)
@@ -51,6 +55,9 @@ struct mail_pending {
     struct bytes earlier_email;
     struct bytes earlier_hash;
     uint64_t earlier_expires_ms;
+    /* With single sign-on, the hash of the session that has asked. The code ends with it. */
+    struct bytes session;
+    struct bytes earlier_session;
 };
 RECORD_TYPE(mail_pending_record, struct mail_pending, struct bytes user_id);
 

@@ -132,6 +132,9 @@ static enum command_outcome set_email(struct step *step)
                                    .hash = step->change.hash,
                                    .password_index = account->password_index,
                                    .expires_ms = step->records.now_ms + MAIL_CONFIRMATION_TTL_MS};
+    if (is_of_provider(step)) {
+        pending.session = step->change.proof;
+    }
     struct mail_pending earlier;
     if (records_has_address_indexes(&step->records) &&
         RECORDS_FIND(&step->records, &earlier, mail_pending_record, account->id) &&
@@ -139,6 +142,7 @@ static enum command_outcome set_email(struct step *step)
         pending.earlier_email = earlier.email;
         pending.earlier_hash = earlier.hash;
         pending.earlier_expires_ms = earlier.expires_ms;
+        pending.earlier_session = earlier.session;
     }
     RECORDS_PUT(&step->records, &pending, mail_pending_record, account->id);
     return COMMAND_OK;
@@ -162,7 +166,8 @@ static enum command_outcome cancel_email(struct step *step)
     const struct mail_pending earlier = {.email = pending.earlier_email,
                                          .hash = pending.earlier_hash,
                                          .password_index = pending.password_index,
-                                         .expires_ms = pending.earlier_expires_ms};
+                                         .expires_ms = pending.earlier_expires_ms,
+                                         .session = pending.earlier_session};
     RECORDS_PUT(records, earlier.hash.size > 0 ? &earlier : NULL, mail_pending_record, id);
     uint8_t memory[MAIL_REFUNDS_PER_HOUR_MAX * sizeof(uint64_t)];
     if (RECORDS_FIND(records, &times, mail_times_record, id) && times.confirmations.size > 0 &&
@@ -180,6 +185,10 @@ static enum command_outcome confirm_email(struct step *step)
     struct mail_pending pending;
     if (after.id.size == 0 || !RECORDS_FIND(records, &pending, mail_pending_record, after.id) ||
         !mail_is_confirmable(&pending, &after, step->change.hash, records->now_ms)) {
+        return COMMAND_MAIL_CODE_INVALID;
+    }
+    struct account_token session;
+    if (pending.session.size > 0 && !records_get_token(records, pending.session.data, &session)) {
         return COMMAND_MAIL_CODE_INVALID;
     }
     if (account_is_email_taken(records_get(records, account_key_of_email(pending.email)), &after,

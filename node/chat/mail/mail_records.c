@@ -12,13 +12,23 @@ static const struct record_field pending_fields[] = {
     RECORD_INTERNAL(mail_pending, earlier_email, ACCOUNT_EMAIL_BYTES_MAX),
     RECORD_FIELD(mail_pending, earlier_hash, ACCOUNT_HASH_BYTES, MEANS_SECRET),
     RECORD_INTERNAL(mail_pending, earlier_expires_ms, 0),
+    RECORD_FIELD(mail_pending, session, ACCOUNT_HASH_BYTES, MEANS_SECRET),
+    RECORD_FIELD(mail_pending, earlier_session, ACCOUNT_HASH_BYTES, MEANS_SECRET),
 };
+
+static bool is_pending(const void *value)
+{
+    const struct mail_pending *pending = value;
+    return pending->session.size % ACCOUNT_HASH_BYTES == 0 &&
+           pending->earlier_session.size % ACCOUNT_HASH_BYTES == 0;
+}
 
 const struct record_type mail_pending_record = {
     .name = "unconfirmed address",
     .format = 11,
     .key = {KEY_TAG("cm"), KEY_USER_ID},
-    .value = {VALUE_STRUCT(mail_pending, pending_fields), .optional_count = 3},
+    .value = {VALUE_STRUCT(mail_pending, pending_fields), .optional_count = 5,
+              .is_valid = is_pending},
     .on_export = EXPORTED,
     .if_lost = "left out; the person enters the address again",
     .on_erasure = POLICY_REMOVED,

@@ -158,7 +158,7 @@ static void set_email_applied(struct work *work)
 static int foresee(struct address_work *task, const struct mail_change *change,
                    enum command_outcome *outcome)
 {
-    enum { ACCOUNT, PENDING, HOLDERS, RECORDS };
+    enum { ACCOUNT, PENDING, SESSION, HOLDERS, RECORDS };
     struct dispatch *dispatch = task->work->dispatch;
     struct buf memory[RECORDS] = {0};
     struct account account;
@@ -167,6 +167,10 @@ static int foresee(struct address_work *task, const struct mail_change *change,
     int rc = chat_find_account(dispatch->chat, change->user_id, &memory[ACCOUNT], &account);
     if (rc == 0) {
         rc = CHAT_FIND(dispatch->chat, &memory[PENDING], &pending, mail_pending_record, account.id);
+    }
+    if (rc == 0 && pending.session.size > 0) {
+        struct account_token session;
+        rc = chat_find_token(dispatch->chat, pending.session.data, &memory[SESSION], &session);
     }
     if (rc == 0 && mail_is_confirmable(&pending, &account, change->hash,
                                        (uint64_t)clock_wall_ms(clock_system()))) {

@@ -463,6 +463,23 @@ describe('ways in', needsRelay(), () => {
     return { code: /#confirm=(\S+)/.exec((await relay.next(email)).text)[1] };
   };
 
+  test('an admin undoes what a stolen session of single sign-on does to the address', async () => {
+    const [userId, email] = ['robbed', 'robbed@example.com'];
+    const revoked = await askFor(await signOnAs(userId), `a${email}`);
+    for (const { tokenId } of (await admin('ListTokens', { userId })).tokens) await admin('RevokeToken', { tokenId });
+    await assert.rejects(open('ConfirmEmail', revoked));
+    const thief = await signOnAs(userId);
+    await open('ConfirmEmail', await askFor(thief, `b${email}`));
+    const pending = await askFor(thief, `c${email}`);
+    await disable(thief);
+    assert.equal(await outcomeOf(invite({ email: `b${email}` })), 'FAILED_PRECONDITION EMAIL_OF_DISABLED_USER');
+    await admin('SetDisabled', { userId, isDisabled: false });
+    await assert.rejects(open('ConfirmEmail', pending));
+    assert.equal((await signOnAs(userId)).user.isEmailConfirmed, false);
+    const { user } = await signOnAs(userId, { email, email_verified: true });
+    assert.deepEqual([user.email, user.isEmailConfirmed], [email, true]);
+  });
+
   test('the code for a reserved address is no way to fill the log', async () => {
     const { userId, email } = somebody();
     await invite({ email, isGuest: true });
