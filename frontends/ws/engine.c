@@ -248,7 +248,7 @@ void ws_engine_write(struct ws_engine *engine, enum ws_frame_kind kind, uint8_t 
                      size_t size)
 {
     static const enum lws_write_protocol kinds[] = {
-        [WS_TEXT] = LWS_WRITE_TEXT, [WS_PING] = LWS_WRITE_PING};
+        [WS_TEXT] = LWS_WRITE_TEXT, [WS_BINARY] = LWS_WRITE_BINARY, [WS_PING] = LWS_WRITE_PING};
     struct ws_engine *reading = current.engine;
     current.engine = engine;
     if (engine->wsi == NULL || lws_write(engine->wsi, payload, size, kinds[kind]) < 0) {

@@ -45,7 +45,7 @@ struct ws_engine {
     struct ws_frames frames;
 };
 
-enum ws_frame_kind { WS_TEXT, WS_PING };
+enum ws_frame_kind { WS_TEXT, WS_BINARY, WS_PING };
 
 /* One for each loop. It can serve the descriptors below `descriptors_max`. NULL: no memory. */
 struct lws_vhost *ws_engines_create(long descriptors_max);

@@ -1,6 +1,8 @@
 /* Requests and their answers. */
+#include "base/base64.h"
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/sha256.h"
 #include "common/jsonrpc_input.h"
 #include "common/params.h"
 #include "ws_internal.h"
@@ -11,6 +13,8 @@
 #include <string.h>
 
 #define SMALL_ANSWER_BYTES 4096 /* answers up to this size are never left out of a batch */
+#define TAG_DIGEST_BYTES 18
+#define TAG_BYTES 24 /* those in base64 */
 #define UNCHARGED_ID_BYTES 64
 #define FADING_PART 8 /* of ws.recent_bytes */
 
@@ -167,6 +171,8 @@ struct ws_call {
     struct ws_reply reply;
     struct buf answer;
     struct ordered_call place;
+    bool wants_tag;
+    char held_tag[TAG_BYTES]; /* of the result that the client has; zeroes: none */
 };
 
 static void leave_out_of_batch(struct ws_call *call)
@@ -184,6 +190,27 @@ static bool may_leave_out(const struct ws_call *call)
     return call->reply.batch != NULL && !call->call.dispatch.method->has_effects;
 }
 
+/* Adds the tag of the result that begins at `begin`, or replaces a result that the client has. The
+ * hash is cryptographic, so that no author can make a change look like none. */
+static void tag_result(struct ws_call *call, size_t begin)
+{
+    struct buf *out = &call->answer;
+    uint8_t digest[SHA256_DIGEST_LENGTH];
+    SHA256_CTX context;
+    sha256_begin(&context);
+    sha256_add(&context, (struct bytes){out->data + begin, out->size - begin});
+    sha256_end(&context, digest);
+    buf_append_text(out, ",\"tag\":\"");
+    base64_append(out, (struct bytes){digest, TAG_DIGEST_BYTES}, BASE64_PADDED);
+    if (!buf_failed(out) &&
+        memcmp(out->data + out->size - TAG_BYTES, call->held_tag, TAG_BYTES) == 0) {
+        buf_cut(out, begin);
+        buf_append_text(out, "null,\"unchanged\":true");
+    } else {
+        buf_append_byte(out, '"');
+    }
+}
+
 static size_t encode_answer(struct client_call *base)
 {
     struct ws_call *call = CONTAINER_OF(base, struct ws_call, call);
@@ -198,7 +225,11 @@ static size_t encode_answer(struct client_call *base)
         leave_out_of_batch(call);
     } else if (status->code == DISPATCH_OK) {
         jsonrpc_open_result(&call->answer, call->reply.id);
+        size_t begin = call->answer.size;
         client_call_append_json(base, &call->answer);
+        if (call->wants_tag && !buf_failed(&call->answer)) {
+            tag_result(call, begin);
+        }
         buf_append_byte(&call->answer, '}');
     } else {
         append_error(&call->answer, call->reply.id, status->code, status->message, status);
@@ -223,23 +254,31 @@ static void finish_call(struct client_call *base)
         atomic_store(&batch->is_full, true);
         leave_out_of_batch(call);
     }
-    finish_reply(&call->reply, &call->answer);
+    if (call->reply.is_compressed && call->reply.id != NULL && batch == NULL) {
+        ws_send_compressed(ws, &call->answer);
+        free(call->reply.id);
+    } else {
+        finish_reply(&call->reply, &call->answer);
+    }
     ws_batch_release(batch);
     ws_regulate(ws);
 }
 
-/* Starts a call. Takes ownership of the request message and the reply. `params` may name a trace.
- */
+/* Starts a call. Takes ownership of the request message and the reply. `envelope` is the JSON-RPC
+ * request. */
 static void submit(struct ws_reply *reply, const struct dispatch_method *method,
-                   ProtobufCMessage *request, bool is_text, const json_t *params)
+                   ProtobufCMessage *request, bool is_text, const json_t *envelope)
 {
     static struct pool pool = POOL(struct ws_call);
     static const struct client_call_kind kind = {
         .pool = &pool, .encode = encode_answer, .finish = finish_call};
+    static const struct client_call_kind compressed_kind = {
+        .pool = &pool, .encode = encode_answer, .finish = finish_call, .is_converting = true};
     struct ws *ws = reply->ws;
     struct client_call *base = NULL;
     if (ws->calls < WS_CALLS_MAX) {
-        base = client_call_create(&ws->session, &kind, method, request, false);
+        base = client_call_create(&ws->session, reply->is_compressed ? &compressed_kind : &kind,
+                                  method, request, false);
     } else {
         protobuf_c_message_free_unpacked(request, NULL);
     }
@@ -251,6 +290,11 @@ static void submit(struct ws_reply *reply, const struct dispatch_method *method,
     base->dispatch.connection = ws;
     base->is_text = is_text;
     call->reply = *reply;
+    const json_t *tag = json_object_get(envelope, "ifNoneMatch");
+    call->wants_tag = !method->has_effects && jsonrpc_is_string(tag);
+    if (call->wants_tag && json_string_length(tag) == TAG_BYTES) {
+        memcpy(call->held_tag, json_string_value(tag), TAG_BYTES);
+    }
     base->dispatch.is_json = true;
     size_t id_bytes = reply->id != NULL ? strlen(reply->id) : 0;
     if (id_bytes > UNCHARGED_ID_BYTES) {
@@ -261,6 +305,7 @@ static void submit(struct ws_reply *reply, const struct dispatch_method *method,
     }
     ws->calls++;
     ws->reads += !method->has_effects;
+    const json_t *params = json_object_get(envelope, "params");
     const char *trace = json_string_value(json_object_get(params, "traceparent"));
     dispatch_call_set_trace(&base->dispatch, bytes_of_text(trace != NULL ? trace : ""));
     call_order_submit(ws->session.host->dispatch, &ws->order, &call->place, &base->dispatch);
@@ -275,7 +320,8 @@ static void refuse_params(struct ws_reply *reply, const struct dispatch_method *
     ws_reply_error(reply, JSONRPC_INVALID_PARAMS, status.message, &status);
 }
 
-static void run_request(struct ws_reply *reply, const struct jsonrpc_request *request)
+static void run_request(struct ws_reply *reply, const struct jsonrpc_request *request,
+                        const json_t *envelope)
 {
     if (strcmp(request->method, "Authenticate") == 0) {
         ws_authenticate(reply, request->params);
@@ -303,6 +349,8 @@ static void run_request(struct ws_reply *reply, const struct jsonrpc_request *re
         ws_unsubscribe(reply, request->params);
         return;
     }
+    reply->is_compressed =
+        json_is_true(json_object_get(envelope, "compress")) && ws_may_compress(method);
     ProtobufCMessage *message;
     struct json_error fault;
     bool is_text = false;
@@ -323,7 +371,7 @@ static void run_request(struct ws_reply *reply, const struct jsonrpc_request *re
     } else if (method->is_streaming) {
         ws_subscribe(reply, message, is_text, user_id);
     } else {
-        submit(reply, method, message, is_text, request->params);
+        submit(reply, method, message, is_text, envelope);
     }
 }
 
@@ -353,7 +401,8 @@ static void serve_request(struct ws *ws, struct ws_batch *batch,
     if (wants_answer && reply.id == NULL) {
         ws_close(ws, WS_CLOSE_OVERLOADED, "out of memory", true);
     } else if (rc == 0) {
-        run_request(&reply, &request);
+        run_request(&reply, &request,
+                    message->is_batch ? json_array_get(message->root, index) : message->root);
     } else {
         ws_reply_error(&reply, fault.code, fault.message, NULL);
     }

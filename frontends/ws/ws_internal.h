@@ -44,6 +44,9 @@
 #define WS_PROGRESS_BYTES (16u << 10)      /* of a message: they earn it that time again */
 #define WS_LATE_BYTES_MIN 1024             /* a smaller one is late only while memory is short */
 #define WS_TIMER_MIN_NS (10 * NS_PER_MS)
+#define WS_COMPRESS_BYTES_MIN 512
+#define WS_COMPRESS_PAGE_BYTES_MIN (4u << 10) /* a smaller page stays shared by its readers */
+#define WS_COMPRESS_BYTES_MAX (512u << 10)    /* more would hold the loop up */
 
 struct ws {
     struct client_session session; /* referenced by calls, batches and subscriptions */
@@ -67,7 +70,8 @@ struct ws {
     struct feed feed;
     size_t subscription_count;
     uint64_t subscription_last_id;
-    size_t page_bytes; /* of the page that is being sent */
+    size_t page_bytes;    /* of the page that is being sent */
+    bool is_page_waiting; /* for its turn to be compressed */
 
     bool is_paused;        /* not reading */
     unsigned told_changes; /* as ws_service.changes */
@@ -101,6 +105,12 @@ void ws_regulate(struct ws *ws);
 /* Sets the deadline to what is due next. */
 void ws_set_timer(struct ws *ws);
 
+/* ---- ws_compress.c ---- */
+
+bool ws_may_compress(const struct dispatch_method *method);
+/* Appends the text in zlib's format. False: it is to be sent as it is, and `out` is of no use. */
+bool ws_compress(struct bytes text, struct buf *out);
+
 /* ---- ws_send.c ---- */
 
 /* Begins a text to send, with room for the header of the frame. */
@@ -112,6 +122,10 @@ void ws_send(struct ws *ws, struct buf *text);
 /* The same for a text that goes on with `shared`, a part of the feed's page, and a closing brace.
  */
 void ws_send_page(struct ws *ws, struct buf *text, struct bytes shared);
+/* As ws_send(), and compressed if that is worth it. Call it in the client's turn. */
+void ws_send_compressed(struct ws *ws, struct buf *text);
+/* As ws_send_page(), but a large page is compressed first, in the client's turn. */
+void ws_send_page_compressed(struct ws *ws, struct buf *text, struct bytes shared);
 /* Queues the pongs that are due. They precede the responses to all later frames. */
 void ws_write_pongs(struct ws *ws);
 /* Queues a close frame, unless there was one; nothing is sent after it. */
@@ -142,7 +156,8 @@ void ws_serve_message(struct ws *ws, struct bytes text);
 struct ws_reply {
     struct ws *ws;
     struct ws_batch *batch;
-    char *id; /* owned */
+    char *id;           /* owned */
+    bool is_compressed; /* the response, or the pages of a subscription */
 };
 /* What has arrived and waits for the result of an Authenticate, or for a large message. */
 struct ws_pause {

@@ -57,7 +57,7 @@ void ws_append_hello(const struct client_host *host, struct buf *out)
         append_member(out, "httpAddr", node.members[i].http_addr);
         buf_append_text(out, node.members[i].is_replica ? ",\"isReplica\":true}" : "}");
     }
-    buf_append_byte(out, ']');
+    buf_append_text(out, "],\"hasCompression\":true,\"hasTags\":true");
     if (options->tls != NULL) {
         buf_append_text(out, ",\"hasTls\":true");
     }

@@ -5,6 +5,8 @@
 
 #include "base/check.h"
 
+#include <stdlib.h>
+
 void ws_begin_text(struct buf *out)
 {
     (void)buf_extend(out, WS_HEADROOM_BYTES);
@@ -40,13 +42,31 @@ static bool begin_frame(struct ws *ws, const struct buf *text)
     return true;
 }
 
-void ws_send(struct ws *ws, struct buf *text)
+static void send_frame(struct ws *ws, enum ws_frame_kind kind, struct buf *text)
 {
     if (begin_frame(ws, text)) {
-        ws_engine_write(&ws->engine, WS_TEXT, text->data + WS_HEADROOM_BYTES,
+        ws_engine_write(&ws->engine, kind, text->data + WS_HEADROOM_BYTES,
                         text->size - WS_HEADROOM_BYTES);
     }
     buf_finish(text);
+}
+
+void ws_send(struct ws *ws, struct buf *text)
+{
+    send_frame(ws, WS_TEXT, text);
+}
+
+void ws_send_compressed(struct ws *ws, struct buf *text)
+{
+    struct buf packed = {0};
+    ws_begin_text(&packed);
+    if (ws->net != NULL && !buf_failed(text) && ws_compress(ws_text_of(text), &packed)) {
+        buf_finish(text);
+        send_frame(ws, WS_BINARY, &packed);
+    } else {
+        buf_finish(&packed);
+        ws_send(ws, text);
+    }
 }
 
 /* libwebsockets would need the frame in one piece, and so a copy of the page for each reader. */
@@ -62,6 +82,47 @@ void ws_send_page(struct ws *ws, struct buf *text, struct bytes shared)
         ws->page_bytes = shared.size;
     }
     buf_finish(text);
+}
+
+struct waiting_page {
+    struct net_task task;
+    struct ws *ws;
+    struct buf text;
+    struct bytes shared; /* valid while the feed has a current source */
+};
+
+static void compress_page(struct net_task *task)
+{
+    struct waiting_page *page = CONTAINER_OF(task, struct waiting_page, task);
+    struct ws *ws = page->ws;
+    ws->is_page_waiting = false;
+    if (ws->feed.current != NULL) {
+        buf_append(&page->text, page->shared.data, page->shared.size);
+        buf_append_byte(&page->text, '}');
+        ws_send_compressed(ws, &page->text);
+    } else if (ws->net != NULL) {
+        net_wake(ws->net); /* its subscription has ended, and the others wait for the page */
+    }
+    buf_finish(&page->text);
+    free(page);
+    client_session_unref(&ws->session);
+}
+
+void ws_send_page_compressed(struct ws *ws, struct buf *text, struct bytes shared)
+{
+    bool is_worth = shared.size >= WS_COMPRESS_PAGE_BYTES_MIN &&
+                    text->size + shared.size <= WS_COMPRESS_BYTES_MAX;
+    struct waiting_page *page = is_worth ? malloc(sizeof(*page)) : NULL;
+    if (page == NULL) {
+        ws_send_page(ws, text, shared);
+        return;
+    }
+    *page =
+        (struct waiting_page){.task.run = compress_page, .ws = ws, .text = *text, .shared = shared};
+    *text = (struct buf){0};
+    ws->is_page_waiting = true;
+    client_session_ref(&ws->session);
+    (void)net_post_in_turn(ws->session.loop, client_owner(&ws->session), &page->task);
 }
 
 void ws_write_pongs(struct ws *ws)
@@ -93,7 +154,7 @@ static void write_control_frames(struct ws *ws)
 void ws_on_writable(void *state)
 {
     struct ws *ws = state;
-    if (!ws->is_close_sent) {
+    if (!ws->is_close_sent && !ws->is_page_waiting) {
         ws->page_bytes = 0;
         feed_next(&ws->feed);
     }

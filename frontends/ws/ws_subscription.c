@@ -141,8 +141,12 @@ static void on_page(struct feed_source *source, struct bytes encoded, size_t mes
     buf_append_byte(&text, ',');
     subscription->ws->service->messages_sent_total += message_count;
     /* The page without its opening brace. */
-    ws_send_page(subscription->ws, &text,
-                 (struct bytes){(const char *)encoded.data + 1, encoded.size - 1});
+    const struct bytes shared = {(const char *)encoded.data + 1, encoded.size - 1};
+    if (subscription->reply.is_compressed) {
+        ws_send_page_compressed(subscription->ws, &text, shared);
+    } else {
+        ws_send_page(subscription->ws, &text, shared);
+    }
 }
 
 const struct feed_events ws_feed_events = {

@@ -148,7 +148,7 @@ FOREIGN = {
     "lmdb.h": {"store"},
     "grpc/": {"rpc"},
     "nghttp2/": {"h2"},
-    "openssl/": {"backups", "acme", "auth", "s3", "store", "chat", "tls", "ctl", "frontend_common", "frontend_irc"},
+    "openssl/": {"frontend_ws", "backups", "acme", "auth", "s3", "store", "chat", "tls", "ctl", "frontend_common", "frontend_irc"},
     "archive.h": {"ctl"},
     "idn2.h": {"mail"},
     "libpsl.h": {"ctl"},

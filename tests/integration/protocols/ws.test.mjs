@@ -49,7 +49,7 @@ describe('WebSocket', () => {
       assert.equal(typeof version, 'string');
       assert.deepEqual(rest, {
         nodeId: follower.id, role: 'follower', leaderId: leader.id, hasQuorum: true,
-        maxPayloadBytes: 65536, maxFrameBytes: 1 << 20, maxFileBytes: 0,
+        maxPayloadBytes: 65536, maxFrameBytes: 1 << 20, maxFileBytes: 0, hasCompression: true, hasTags: true,
         peers: cluster.nodes.map((node) => ({ nodeId: node.id, httpAddr: node.http })),
       });
       assert.deepEqual(await fresh.close(), { code: 1000, reason: '' });
