@@ -79,7 +79,7 @@ do_chaos() {
 
 do_bench() {
     ensure_packages nghttp2-client age
-    if [[ " $* " != *" --only"* || " $* " == *[\ =]"browser "* ]]; then
+    if [[ " $* " != *" --only"* || " $* " == *[\ =]"browser "* || " $* " == *[\ =]"phone "* ]]; then
         # In a subshell, because the other sections use the machine's own tools.
         (
             ensure_packages chromium

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { inflateSync } from 'node:zlib';
 import { chromium } from 'playwright-core';
 
 const SHOTS = process.env.RAFTOGRAM_SCREENSHOTS ??
@@ -77,6 +78,9 @@ export function assertNoComplaints(page) {
   const expected = /WebSocket connection to .* failed|net::ERR_(FAILED|CONNECTION_(RESET|REFUSED))/;
   assert.deepEqual(page.complaints.filter((text) => !expected.test(text)), []);
 }
+
+// The text of a node's WebSocket frame, which may be compressed.
+export const textOfFrame = (frame) => (typeof frame === 'string' ? frame : String(inflateSync(frame)));
 
 export async function say(page, text) {
   await page.getByLabel('Message', { exact: true }).fill(text);
