@@ -59,7 +59,9 @@ const login = new Login({ onChange: () => loginChanged(), onLock: () => lock() }
 // recognises http.public_url by itself.
 const ownSocket = new URL('ws', window.location.href.replace(/^http/, 'ws'));
 const followPeers = ownSocket.pathname === '/ws';
-export const client = connect([ownSocket, ...(followPeers ? memory.nodes : [])], { followPeers, clusterId: memory.clusterId, getToken: login.getToken });
+export const client = connect([ownSocket, ...(followPeers ? memory.nodes : [])], {
+  followPeers, clusterId: memory.clusterId, getToken: login.getToken, compress: true, readsEarly: true, adaptsTimeouts: true,
+});
 client.on('identity', identified);
 client.on('hello', ({ wantsToken }) => { if (!wantsToken) identified({ subject: '' }); });
 const isNarrow = window.matchMedia('(max-width: 760px)');

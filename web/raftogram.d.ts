@@ -414,7 +414,14 @@ export interface Options {
   followPeers?: boolean;
   /** For nodes that want to know who calls. `rejectedToken` is the one that Authenticate has just rejected. */
   getToken?(wanted: { reason: string; tokenUrl: string }, rejectedToken?: string): string | Promise<string>;
+  /** Of the first attempt. It grows to four times as much after timeouts, and on a slow link. */
   connectTimeoutMs?: number;
+  /** Asks for large responses to be compressed, if the node and the platform can. */
+  compress?: boolean;
+  /** Saves a round trip: waiting reads and subscriptions go out with Authenticate, before the event `identity`. */
+  readsEarly?: boolean;
+  /** Adds `slackMs` to every timeout, also to a given `timeoutMs`. */
+  adaptsTimeouts?: boolean;
   callTimeoutMs?: number;
   sendTimeoutMs?: number;
   /** An upload or download that makes no progress for this long is tried again. */
@@ -462,6 +469,8 @@ export class Client {
   readonly nodes: Array<{ url: string; nodeId: string }>;
   /** The connection uses `http.public_url`, a path prefix, or TLS that the node does not serve itself. */
   readonly isProxied: boolean;
+  /** How much longer than usual things may take on this link: 0 on a fast one, and at most 30 s. */
+  readonly slackMs: number;
   /** Returns what takes the handler off again. */
   on<Name extends keyof Events>(name: Name, handler: (event: Events[Name]) => void): () => void;
   /**
@@ -478,6 +487,12 @@ export class Client {
   call<Result = never>(
     method: [Result] extends [never] ? never : string, params?: object, options?: CallOptions,
   ): Promise<[Result][Result extends unknown ? 0 : never]>;
+  /**
+   * Calls a method that only reads, and gets no result if it is still the one that came with `tag`. Pass '' if you have
+   * none. A node before 0.3.0 always sends the result, with the tag ''.
+   */
+  readIfChanged<Method extends keyof Methods>(method: Method, params: Methods[Method][0], tag: string, options?: CallOptions):
+    Promise<{ isChanged: true; tag: string; result: Methods[Method][1] } | { isChanged: false; tag: string; result?: undefined }>;
   /** Calls Login, and uses the session from now on. */
   login(params: AccountMethods['Login'][0], options?: CallOptions): Promise<LoginResult>;
   /** Calls Register, and uses the session from now on. */

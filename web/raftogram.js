@@ -68,7 +68,10 @@ const DEFAULTS = Object.freeze({
   getToken: undefined,
   rejectionsMax: Infinity, // after this many rejected tokens in a row, all that waits fails
   failsWithoutToken: false, // it also does if getToken throws before it has returned any token
-  connectTimeoutMs: 5000, // from the attempt to hello
+  connectTimeoutMs: 5000, // from the attempt to hello; it grows after a timeout, and on a slow link
+  compress: false, // ask for large responses to be compressed
+  readsEarly: false, // send waiting reads and subscriptions with Authenticate, before the event `identity`
+  adaptsTimeouts: false, // add `slackMs` to every timeout
   callTimeoutMs: 15000, // how long a call may wait for a connection and its answer
   sendTimeoutMs: 30000, // how long send() keeps trying
   stallMs: 20000, // an upload or download that makes no progress for this long is tried again
@@ -99,6 +102,14 @@ const OCTETS = 'application/octet-stream';
 const HEARTBEATS_MISSED = 2.5;
 const LATE_MS = 1000; // for frames that waited while the page was suspended
 const CERTIFICATE_CHOICE_MS = 60000; // the browser may ask the user
+const CONNECT_GROWTH_MAX = 4; // times connectTimeoutMs
+const TOKEN_WAIT_MS = 4000; // a node waits 5 s for Authenticate
+const SLOW_MS = 500; // a link with a lower latency gets no slack
+const LATENCY_FADING = 0.9; // with each response
+const SLACK_MAX_MS = 30000;
+const STRIKE_SLACK_MS = 10000;
+const PROVEN_MS = 60000; // a connection that has lived as long was not too slow
+const INFLATED_BYTES_MAX = 512 * 1024; // a node compresses nothing larger
 const CLOSE_NORMAL = 1000;
 const CLOSE_GOING_AWAY = 1001;
 const CLOSE_OVERLOADED = 1013;
@@ -107,11 +118,18 @@ const METHOD_NOT_FOUND = -32601;
 const LOGIN_ID = 'login'; // of the calls of Authenticate; the others have numbers
 
 const ANONYMOUS = Symbol('an option: the client makes its calls without Authenticate');
+const HELD_TAG = Symbol('an option of a call: it is conditional');
 
 // Durations are measured by a monotonic clock.
 const now = () => performance.now();
 // Runs after the code that is ready to run, without the delay of a timer.
 const soon = globalThis.setImmediate ?? globalThis.queueMicrotask;
+// Unlike a timer, this is not throttled in a hidden page.
+const nextTask = () => new Promise((done) => {
+  const { port1, port2 } = new MessageChannel();
+  port1.onmessage = () => done(port1.close());
+  port2.postMessage(null);
+});
 
 // setTimeout() takes a longer delay, such as Infinity, for none.
 const deadlineTimer = (expire, ms) => setTimeout(expire, Math.min(Math.max(0, ms), 2 ** 31 - 1));
@@ -379,6 +397,27 @@ async function receiveFile({ url, headers, signal, progress, fetch }, received, 
   }
 }
 
+// Resolves to the text of a binary frame.
+async function inflate(data) {
+  const { readable, writable } = new DecompressionStream('deflate');
+  const writer = writable.getWriter();
+  writer.write(new Uint8Array(data)).then(() => writer.close()).catch(() => {}); // the reader gets the error too
+  const reader = readable.getReader();
+  const decoder = new TextDecoder();
+  let text = '';
+  for (let size = 0, next = await reader.read(); !next.done; next = await reader.read()) {
+    size += next.value.length;
+    if (size > INFLATED_BYTES_MAX) {
+      await reader.cancel();
+      throw new RangeError('a compressed frame is too large');
+    }
+    text += decoder.decode(next.value, { stream: true });
+  }
+  return text;
+}
+
+const isReading = ({ method }) => READS.has(method) || method === 'Subscribe' || method === 'WatchChannels';
+
 // What a subscription and a watch share.
 class Feed {
   constructor(client, handlers) {
@@ -430,6 +469,13 @@ export class Client {
   #socket = null;
   #openedAt = 0;
   #lastHeard = 0;
+  #dialedAt = 0;
+  #dialMs = 0; // from the last successful attempt to its hello
+  #dialTimeouts = 0; // since then
+  #latencyMs = 0; // of the slowest recent read or handshake
+  #overdue = null; // {id, sentAt} of a read that has timed out: its response still shows the latency
+  #strikes = 0; // young connections in a row that were left for their silence
+  #inflating = null; // the promise of the last event that waits for a compressed frame
   #retryTimer = null;
   #watchTimer = null;
   #quorumTimer = null;
@@ -489,6 +535,20 @@ export class Client {
 
   get url() { return this.#nodes[this.#position].url; }
 
+  // How much longer than usual things may take on this link; 0 on a fast one. One silent connection is taken for a
+  // dead node, and several in a row for frames that take long.
+  get slackMs() {
+    const measuredMs = this.#latencyMs < SLOW_MS ? 0 : Math.round(2 * this.#latencyMs);
+    return Math.min(SLACK_MAX_MS, measuredMs + Math.max(0, this.#strikes - 1) * STRIKE_SLACK_MS);
+  }
+
+  get #extraMs() { return this.#options.adaptsTimeouts ? this.slackMs : 0; }
+
+  get #dialLimitMs() {
+    const { connectTimeoutMs } = this.#options;
+    return Math.min(connectTimeoutMs * CONNECT_GROWTH_MAX, Math.max(connectTimeoutMs * 2 ** this.#dialTimeouts, 2 * this.#dialMs));
+  }
+
   // Where the cluster's nodes are, as far as known: [{url, nodeId}].
   get nodes() { return this.#nodes.map(({ url, nodeId }) => ({ url, nodeId })); }
 
@@ -544,13 +604,13 @@ export class Client {
     if (method === 'WatchChannels') throw new TypeError('use client.watchChannels() in place of WatchChannels');
     const isWithoutToken = WITHOUT_TOKEN.has(method) || (ALSO_WITHOUT_TOKEN.has(method) && this.#state !== 'open');
     if (isWithoutToken && !this.#options[ANONYMOUS] && this.#state !== 'closed') {
-      return this.#callAnonymously(method, params, { timeoutMs, retry, signal });
+      return this.#callAnonymously(method, params, { ...options, timeoutMs, retry });
     }
     const tried = { id: 0, isInDoubt: false }; // the call now in the queue or in flight
     const cancel = () => this.#take(tried.id)?.reject(this.#cancelledError());
     signal?.addEventListener('abort', cancel);
     try {
-      return await this.#repeat({ method, params, timeoutMs, retry, signal, tried });
+      return await this.#repeat({ method, params, timeoutMs, retry, signal, tried, tag: options[HELD_TAG] });
     } catch (error) {
       throw tried.isInDoubt && !READS.has(method) ? copyError(error, { outcomeUnknown: true }) : error;
     } finally {
@@ -558,10 +618,17 @@ export class Client {
     }
   }
 
+  async readIfChanged(method, params, tag, options = {}) {
+    if (!READS.has(method) || WITHOUT_TOKEN.has(method)) throw new TypeError('readIfChanged() needs a method that only reads');
+    requireObject(options, 'readIfChanged(method, params, tag, {timeoutMs})');
+    return this.call(method, params, { ...options, [HELD_TAG]: String(tag ?? '') });
+  }
+
   // Uses a connection of its own: this client has none while it waits for a token.
   async #callAnonymously(method, params, options) {
     const client = new Client([this.url, ...this.#nodes.map(({ url }) => url)],
       { ...this.#options, clusterId: this.#clusterId, [ANONYMOUS]: true });
+    client.#dialMs = this.#dialMs;
     this.#anonymousClients.add(client);
     try {
       return await client.call(method, params, options);
@@ -579,7 +646,7 @@ export class Client {
 
   refreshToken() { if (this.#state === 'open') this.#renewToken(); }
 
-  async #repeat({ method, params, timeoutMs, retry, signal, tried }) {
+  async #repeat({ method, params, timeoutMs, retry, signal, tried, tag }) {
     const repeatable = isRepeatable(method, params);
     const deadline = now() + timeoutMs;
     let clusterId = '';
@@ -589,7 +656,7 @@ export class Client {
       const remainingMs = deadline - now();
       const tryMs = retry && repeatable
         ? Math.min(remainingMs, this.#options.attemptTimeoutMs) : remainingMs;
-      const call = { method, params, repeatable, isMovable, timeoutMs: tryMs };
+      const call = { method, params, tag, repeatable, isMovable, timeoutMs: tryMs };
       try {
         return await new Promise((resolve, reject) => {
           this.#enqueue(Object.assign(call, { resolve, reject }));
@@ -631,7 +698,7 @@ export class Client {
       if (this.#sends.size >= callsMax || this.#sendUnits + send.json.length > queueBytesMax) throw this.#queueFullError();
       if (signal) this.#sendsOf(signal).add(send);
       send.timer = deadlineTimer(() => this.#endSend(send,
-        (!send.call && send.refusal) || (send.call || send.isInDoubt ? this.#timeoutError('SendMessage') : this.#notConnectedError())), timeoutMs);
+        (!send.call && send.refusal) || (send.call || send.isInDoubt ? this.#timeoutError('SendMessage') : this.#notConnectedError())), timeoutMs + this.#extraMs);
       this.#sends.add(send);
       this.#sendUnits += send.json.length;
       if (this.#sendState === 'idle') this.#planBatch();
@@ -711,6 +778,9 @@ export class Client {
 
   // Connects at once instead of after the pause, because the network is available again.
   wake() {
+    const isStuck = this.#state === 'connecting' && this.#socket && this.#openedAt === 0 &&
+      now() - this.#dialedAt > Math.max(this.#options.connectTimeoutMs, 2 * this.#dialMs);
+    if (isStuck) this.#lost({ avoid: true });
     if (this.#state !== 'waiting') return;
     clearTimeout(this.#retryTimer);
     this.#open();
@@ -781,8 +851,18 @@ export class Client {
     }
     this.#socket = socket;
     this.#openedAt = 0;
-    socket.onmessage = (event) => this.#receive(event.data);
-    socket.onclose = (event) => {
+    this.#dialedAt = now();
+    if (this.#options.compress) socket.binaryType = 'arraybuffer';
+    socket.onmessage = ({ data }) => {
+      this.#lastHeard = now();
+      if (this.#options.compress && typeof data !== 'string') this.#inOrder((text) => this.#receive(text), data);
+      else this.#inOrder(() => this.#receive(data));
+    };
+    socket.onclose = (event) => this.#inOrder(() => {
+      if (this.#state === 'login') {
+        this.#detach();
+        return;
+      }
       if (event.code === CLOSE_LOGGED_OUT && this.#token) {
         this.#token = '';
         this.#askForToken('TOKEN_EXPIRED');
@@ -790,11 +870,35 @@ export class Client {
       }
       if (this.#openedAt === 0) this.#settleCertificate(this.#nodes[this.#position]);
       this.#lost({ avoid: [CLOSE_GOING_AWAY, CLOSE_OVERLOADED].includes(event.code) });
-    };
+    });
     socket.onerror = (event) => { this.#failure = event?.message ? `: ${event.message}` : ''; }; // a close follows
     socket.onprogress = () => { this.#lastHeard = now(); }; // part of a frame; see clients/js/src/node_socket.js
-    this.#watchTimer = setTimeout(
-      () => this.#lost({ avoid: true }), this.#options.connectTimeoutMs);
+    this.#watchTimer = deadlineTimer(() => {
+      this.#dialTimeouts += 1;
+      this.#lost({ avoid: true });
+    }, this.#dialLimitMs);
+  }
+
+  // Inflating is asynchronous, and later events of the socket must not overtake it. A damaged frame has no text, which
+  // ends the connection.
+  #inOrder(handle, compressed) {
+    if (!compressed && !this.#inflating) {
+      handle();
+      return;
+    }
+    const socket = this.#socket;
+    const handled = Promise.resolve(this.#inflating).then(async () => {
+      const text = compressed && this.#socket === socket ? await inflate(compressed).catch(() => '') : '';
+      await nextTask(); // as with real events, whoever has awaited the previous frame goes first
+      if (this.#inflating === handled) this.#inflating = null;
+      if (this.#socket === socket) guarded(handle, text);
+    });
+    this.#inflating = handled;
+  }
+
+  #leaveSilent() {
+    this.#strikes = now() - this.#openedAt < PROVEN_MS ? this.#strikes + 1 : 0;
+    this.#lost({ avoid: true });
   }
 
   // A node with tls.client_ca_file asks for a client certificate. Chromium cancels a WebSocket rather than
@@ -815,6 +919,8 @@ export class Client {
     clearTimeout(this.#quorumTimer);
     const socket = this.#socket;
     this.#socket = null;
+    this.#inflating = null;
+    this.#overdue = null;
     this.#subscriptionsById.clear();
     if (!socket) return;
     socket.onmessage = null;
@@ -853,7 +959,8 @@ export class Client {
 
   // After a page was suspended, this timer is due before the frames that arrived meanwhile. A late
   // check is repeated once, after those frames.
-  #watch(heartbeatMs) {
+  #watch() {
+    const heartbeatMs = Math.max(1, Number(this.#hello.heartbeatMs) || 10000);
     const limitMs = heartbeatMs * HEARTBEATS_MISSED;
     let dueAt = 0;
     let isSecond = false;
@@ -862,10 +969,10 @@ export class Client {
       this.#watchTimer = setTimeout(check, pauseMs);
     };
     const check = () => {
-      const silentMs = now() - this.#lastHeard;
+      const silentMs = now() - this.#lastHeard - this.#extraMs;
       const isLate = now() - dueAt >= heartbeatMs;
       if (silentMs >= limitMs && (isSecond || !isLate)) {
-        this.#lost({ avoid: true });
+        this.#leaveSilent();
         return;
       }
       isSecond = silentMs >= limitMs;
@@ -895,7 +1002,6 @@ export class Client {
   }
 
   #receive(data) {
-    this.#lastHeard = now();
     const socket = this.#socket;
     let frame;
     try {
@@ -928,21 +1034,37 @@ export class Client {
   #greeted(hello) {
     this.#hello = hello;
     this.#openedAt = now();
+    this.#dialMs = this.#openedAt - this.#dialedAt;
+    this.#latencyMs = this.#dialMs;
+    this.#dialTimeouts = 0;
+    const isExpected = !this.#clusterId || this.#clusterId === hello.clusterId;
     this.#nodes[this.#position].nodeId = hello.nodeId ?? '';
     this.#learnPeers(hello);
     this.#checkCluster(hello.clusterId ?? '');
     if (this.#state === 'closed') return; // by a handler, here and below
-    this.#watch(Math.max(1, Number(hello.heartbeatMs) || 10000));
+    this.#watch();
     if (!hello.wantsToken || this.#options[ANONYMOUS]) this.#enter();
-    else if (this.#token) this.#authenticate();
-    else this.#askForToken('TOKEN_MISSING');
+    else if (this.#token) this.#logIn();
+    else this.#askForToken('TOKEN_MISSING', { keepsSocket: isExpected });
+  }
+
+  // A node serves nothing behind Authenticate before it has responded to that, nor after it has refused the token.
+  // No read overtakes a write that was called before it.
+  #logIn() {
+    this.#authenticate();
+    if (!this.#options.readsEarly) return;
+    for (const subscription of [...this.#subscriptions]) this.#ask(subscription);
+    for (const call of [...this.#calls.values()]) {
+      if (!isReading(call)) break;
+      this.#transmit(call);
+    }
   }
 
   #enter() {
     const hello = this.#hello;
     this.#state = 'open';
     this.#failure = '';
-    for (const call of [...this.#calls.values()]) this.#transmit(call);
+    for (const call of [...this.#calls.values()]) if (!call.isSent) this.#transmit(call);
     for (const subscription of [...this.#subscriptions]) this.#ask(subscription);
     if (this.#state === 'open') this.#setState('open');
     if (this.#state === 'open') this.#emit('hello', hello);
@@ -965,7 +1087,7 @@ export class Client {
       const rejectedToken = this.#token;
       this.#token = '';
       this.#rejections += 1;
-      this.#askForToken(error.data?.reason ?? 'TOKEN_INVALID', rejectedToken, error.message);
+      this.#askForToken(error.data?.reason ?? 'TOKEN_INVALID', { rejectedToken, why: error.message });
     } else {
       this.#lost({ avoid: true, reason: error.data?.reason });
     }
@@ -982,9 +1104,9 @@ export class Client {
     return session;
   }
 
-  // Who has to look for a token may take longer than a node waits: the connection ends meanwhile.
+  // Who has to look for a token may take longer than a node waits: a new connection is kept only that long.
   // Each further token is tried after a longer pause, of which the time in getToken() is a part.
-  async #askForToken(reason, rejectedToken, why = 'the node wants a token, and connect() was given none') {
+  async #askForToken(reason, { rejectedToken, keepsSocket, why = 'the node wants a token, and connect() was given none' } = {}) {
     const { getToken, rejectionsMax, failsWithoutToken, backoffMinMs, backoffMaxMs, random } = this.#options;
     this.#resetBackoffIfStable();
     const dueAt = this.#tokensTried === 0
@@ -992,7 +1114,9 @@ export class Client {
     const tokenUrl = this.#hello?.tokenUrl ?? '';
     this.#state = 'login';
     this.#openedAt = 0;
-    this.#detach(CLOSE_NORMAL);
+    clearTimeout(this.#watchTimer);
+    if (keepsSocket && dueAt === 0) this.#watchTimer = setTimeout(() => this.#detach(CLOSE_NORMAL), TOKEN_WAIT_MS);
+    else this.#detach(CLOSE_NORMAL);
     this.#requeue();
     for (const subscription of this.#subscriptions) this.#pause(subscription);
     const isHopeless = !getToken || (rejectedToken && this.#rejections >= rejectionsMax);
@@ -1022,7 +1146,14 @@ export class Client {
       return;
     }
     this.#tokensTried += 1;
-    this.#retryTimer = setTimeout(() => this.#open(), Math.max(0, dueAt - now()));
+    if (!this.#socket) {
+      this.#retryTimer = setTimeout(() => this.#open(), Math.max(0, dueAt - now()));
+      return;
+    }
+    this.#openedAt = now();
+    this.#watch();
+    this.#setState('connecting');
+    if (this.#state === 'connecting') this.#logIn();
   }
 
   // If the new token also ends within a minute, the node reports that again at once.
@@ -1212,10 +1343,10 @@ export class Client {
   // Repeats `run`, an HTTP request to the node of the WebSocket, which finds out which nodes work.
   async #transfer(path, { timeoutMs = this.#options.sendTimeoutMs, signal, onProgress }, run) {
     const { backoffMinMs, repeatMaxMs, random } = this.#options;
-    let deadline = now() + timeoutMs;
+    let deadline = now() + timeoutMs + this.#extraMs;
     let furthest = 0;
     const progress = (loaded, total) => {
-      if (loaded > furthest) deadline = now() + timeoutMs;
+      if (loaded > furthest) deadline = now() + timeoutMs + this.#extraMs;
       furthest = Math.max(furthest, loaded);
       guarded(onProgress, { loaded, total });
     };
@@ -1269,7 +1400,7 @@ export class Client {
     let timer;
     const expectProgress = () => {
       clearTimeout(timer);
-      timer = setTimeout(() => controller.abort(stalled), this.#options.stallMs);
+      timer = setTimeout(() => controller.abort(stalled), this.#options.stallMs + this.#extraMs);
     };
     const cancel = () => controller.abort(this.#cancelledError());
     const socketUrlAtStart = this.url;
@@ -1329,11 +1460,25 @@ export class Client {
     }
     this.#calls.set(id, call);
     this.#queueBytes += call.frame.length;
-    call.timer = deadlineTimer(() => {
-      this.#take(id)?.reject(call.wasSent ? this.#timeoutError(method) : this.#notConnectedError());
-      this.#leaveIfMute(call);
-    }, call.timeoutMs);
+    call.timer = deadlineTimer(() => this.#expire(call, 0), call.timeoutMs);
     if (this.#state === 'open') this.#transmit(call);
+  }
+
+  // The link may have turned out to be slow since the call was made. Before the first hello nothing is known of it.
+  #expire(call, addedMs) {
+    const isUnmeasured = this.#options.adaptsTimeouts && !this.#hello && (this.#state === 'connecting' || this.#dialTimeouts > 0);
+    if (addedMs < (isUnmeasured ? this.#dialLimitMs : this.#extraMs)) {
+      call.timer = setTimeout(() => this.#expire(call, addedMs + SLOW_MS), SLOW_MS);
+      return;
+    }
+    if (call.isSent && isReading(call)) this.#overdue ??= { id: call.id, sentAt: call.sentAt };
+    this.#take(call.id)?.reject(call.wasSent ? this.#timeoutError(call.method) : this.#notConnectedError());
+    this.#leaveIfMute(call);
+  }
+
+  #measure({ sentAt }) {
+    this.#latencyMs = Math.min(SLACK_MAX_MS, Math.max(now() - sentAt, this.#latencyMs * LATENCY_FADING));
+    if (now() - this.#openedAt >= PROVEN_MS) this.#strikes = 0;
   }
 
   // A node answers every call within 10 s, if need be with an error. A node that does not hangs,
@@ -1342,7 +1487,7 @@ export class Client {
     const { answerPatienceMs, attemptTimeoutMs } = this.#options;
     const patienceMs = Math.min(answerPatienceMs, attemptTimeoutMs * 0.9);
     const isMute = call.isSent && now() - call.sentAt >= patienceMs;
-    if (isMute && this.#state === 'open' && this.#hasOtherNodes) this.#lost({ avoid: true });
+    if (isMute && this.#state === 'open' && this.#hasOtherNodes) this.#leaveSilent();
   }
 
   #take(id) {
@@ -1358,8 +1503,9 @@ export class Client {
   #transmit(call) {
     if (!this.#calls.has(call.id)) return; // the one before it ended them all
     const bytesMax = Number(this.#hello?.maxFrameBytes) || Infinity;
-    const isLarge = call.frame.length * 3 > bytesMax &&
-      new TextEncoder().encode(call.frame).length > bytesMax;
+    const frame = this.#frameOf(call);
+    const isLarge = frame.length * 3 > bytesMax &&
+      new TextEncoder().encode(frame).length > bytesMax;
     if (isLarge) {
       this.#take(call.id).reject(new ConnectionError(
         `the node takes frames of at most ${bytesMax} bytes`,
@@ -1369,19 +1515,37 @@ export class Client {
     call.isSent = true;
     call.wasSent = true;
     call.sentAt = now();
-    this.#socket.send(call.frame);
+    this.#socket.send(frame);
   }
 
-  #answered({ id, result, error }) {
+  // Adds the members that this node understands.
+  #frameOf(call) {
+    const { hasCompression, hasTags } = this.#hello;
+    let members = '';
+    if (this.#options.compress && hasCompression && globalThis.DecompressionStream && isReading(call)) members += ',"compress":true';
+    if (call.tag !== undefined && hasTags) members += `,"ifNoneMatch":${JSON.stringify(call.tag)}`;
+    return members ? `${call.frame.slice(0, -1)}${members}}` : call.frame;
+  }
+
+  #answered({ id, result, error, tag = '', unchanged }) {
     if (id === LOGIN_ID) {
       this.#authenticated({ result, error });
       return;
     }
+    if (this.#overdue && this.#overdue.id === id) {
+      if (!error) this.#measure(this.#overdue);
+      this.#overdue = null;
+    }
     const call = this.#take(id);
     if (!call) return;
     if (!error) {
+      if (call.isSent && isReading(call)) this.#measure(call);
+      if (unchanged) {
+        call.resolve({ isChanged: false, tag: call.tag });
+        return;
+      }
       this.#emit('received', { channelId: call.params?.channelId, result });
-      call.resolve(result);
+      call.resolve(call.tag === undefined ? result : { isChanged: true, tag, result });
       return;
     }
     call.reject(new RpcError(error.message ?? 'error', error));

@@ -1,13 +1,16 @@
-// Keeps the page's own files, so that it opens also when its node is down: it then works through
-// another node, or keeps what is written until there is one. A node that answers is always asked
-// first, so the page is never older than the node; only files with a version in their path are not asked
-// for again. Browsers run this over https and on localhost only.
+// Keeps the page's own files, so that it opens at once, and also when its node is down. A visit gets the kept document,
+// and the node is asked behind it; a reload asks the node first. docs/design/slow-links.md has the rules. Browsers run
+// this over https and on localhost only.
 const CACHE = 'raftogram';
 const PATIENCE_MS = 3000; // for the node, if the file is kept
 const ROOT = new URL('./', self.location.href).href;
 const FOLDERS = 'accounts|admin|admin_events|apps|attention|backups|channels|cluster|compose|files|groups|guests|lib|mail|make_private|markup|messages|notifications|organization|people|policy|push|renewal|search|second_factor|store|trash|vendor';
 const FILE = new RegExp(String.raw`^((${FOLDERS}|static-\w+)/[\w./-]+\.(js|css|json|svg)|[\w-]+\.(js|css|svg|webmanifest))?$`); // below ROOT
 const NAMED_FILE = /['"](\.\.?\/[\w./-]+\.(?:js|css|json))['"]/g; // in a script
+const START_FILE = /static-\w+\/[\w.-]+/g; // in the document
+const OWN_DOCUMENT = 'id="load-error"'; // which a proxy's login page lacks
+const DOUBT = `${ROOT}document-in-doubt`; // kept while the node serves something that could not replace the document
+const DOUBT_PATIENCE_MS = 15000;
 const FILES_MAX = 500;
 const VERSIONS_MAX = 3; // tabs from before an upgrade still load their parts
 const TRIES_MAX = 8; // behind a load balancer, the next request may reach a node that has the version
@@ -16,6 +19,9 @@ const TRIES_MAX = 8; // behind a load balancer, the next request may reach a nod
 const isOwnFile = (url) => url.startsWith(ROOT) && FILE.test(url.slice(ROOT.length).replace(/[?#].*/, ''));
 const keyOf = ({ url }) => url.replace(/[?#].*/, '');
 const versionOf = (url) => /^static-\w+(?=\/)/.exec(url.slice(ROOT.length))?.[0];
+const isDown = ({ status }) => status >= 500 || status === 408 || status === 429; // says a proxy, in the node's place
+const isFile = ({ ok, redirected, headers }) => ok && !redirected && !headers.get('content-type')?.startsWith('text/html');
+const after = (ms, value) => new Promise((done) => { setTimeout(done, ms, value); });
 
 self.importScripts('./push/sounded.js', './push/worker.js');
 
@@ -25,36 +31,96 @@ self.addEventListener('activate', (event) => event.waitUntil(self.clients.claim(
 async function fetched(request, isWanted = () => true) {
   let response = await fetch(request);
   for (let tries = 1; response.status === 404 && versionOf(request.url) && tries < TRIES_MAX; tries += 1) response = await fetch(request);
-  if (response.ok && isWanted()) await (await caches.open(CACHE)).put(keyOf(request), response.clone()).catch(() => {}); // the disk may be full
+  if (isFile(response) && isWanted()) await caches.open(CACHE).then((cache) => cache.put(keyOf(request), response.clone())).catch(() => {}); // the disk may be full
   return response;
 }
 
 async function answer(request) {
   // Modules are asked for with an Origin, which the answer varies with, but not in what counts here.
-  const kept = await caches.match(keyOf(request), { ignoreVary: true });
+  const kept = await caches.match(keyOf(request), { ignoreVary: true }).catch(() => null);
   if (!kept) return fetched(request);
   if (versionOf(request.url)) return kept;
-  // A document that comes too late is not kept: the files that it names would be missing.
+  // A module that comes too late is not kept: those that it imports would be missing.
   let isLate = false;
-  const late = new Promise((done) => { setTimeout(done, PATIENCE_MS); }).then(() => {
+  const late = after(PATIENCE_MS).then(() => {
     isLate = true;
     return kept;
   });
-  // A proxy answers with an error in the place of a node that is down.
-  const fresh = fetched(request, () => !isLate).then((response) => (response.status >= 500 ? kept : response), () => kept);
+  const fresh = fetched(request, () => !isLate).then((response) => (isDown(response) ? kept : response), () => kept);
   return Promise.race([fresh, late]);
+}
+
+// Resolves to null unless the response is the web UI's document. One from http.web_root has no files and no version.
+async function describe(response) {
+  const text = response?.ok ? await response.clone().text() : '';
+  if (!text.includes(OWN_DOCUMENT)) return null;
+  const files = [...new Set(text.match(START_FILE))].map((path) => ROOT + path);
+  const sources = /connect-src[^;]*/.exec(response.headers.get('content-security-policy'))?.[0].split(' ').sort().join();
+  return { response, files, sources, version: files.map(versionOf)[0] };
+}
+
+const hasAll = async (cache, urls) => (await Promise.all(urls.map((url) => cache.match(url, { ignoreVary: true })))).every(Boolean);
+
+// The worker of 0.2.0 may have kept a document without its files, or a login page.
+async function keptDocument(cache) {
+  const kept = await describe(await cache.match(ROOT, { ignoreVary: true }));
+  return kept && await hasAll(cache, kept.files) ? kept : null;
+}
+
+// Keeps the document after its files. Resolves to how it differs from the kept one: 'foreign', 'changed' or ''.
+async function keepDocument(cache, response) {
+  if (isDown(response)) return '';
+  const [kept, fresh] = await Promise.all([keptDocument(cache), describe(response)]);
+  if (!fresh) {
+    await cache.put(DOUBT, new Response(''));
+    return 'foreign';
+  }
+  await Promise.all(fresh.files.map((url) => renew(cache, url)));
+  if (kept && kept.version !== fresh.version) await keepWithNamed(cache, new Set(fresh.files), (url) => renew(cache, url));
+  const isKept = await hasAll(cache, fresh.files) && await cache.put(ROOT, response).then(() => true, () => false);
+  if (isKept) await cache.delete(DOUBT);
+  else await cache.put(DOUBT, new Response('')).catch(() => cache.delete(ROOT, { ignoreVary: true })); // the disk is full
+  return kept && (kept.version !== fresh.version || kept.sources !== fresh.sources) ? 'changed' : '';
+}
+
+const renewDocument = async (cache) =>
+  keepDocument(cache, await fetch(ROOT, { cache: 'no-cache', redirect: 'manual', headers: { accept: 'text/html' } }));
+
+async function answerVisit(event) {
+  const { request } = event;
+  const cache = await caches.open(CACHE);
+  const [kept, isInDoubt] = await Promise.all([keptDocument(cache), cache.match(DOUBT)]);
+  const isReload = request.isReloadNavigation || ['no-cache', 'no-store', 'reload'].includes(request.cache);
+  const tell = async (difference) => {
+    if (difference) (await self.clients.get(event.resultingClientId))?.postMessage({ document: difference });
+  };
+  // A query may be the end of a proxy's login.
+  if (kept?.version && !isInDoubt && !isReload && !new URL(request.url).search) {
+    event.waitUntil(renewDocument(cache).then(tell).catch(() => {}));
+    return kept.response;
+  }
+  const fresh = fetch(request);
+  const keeping = fresh.then((response) => keepDocument(cache, response.clone())).catch(() => '');
+  event.waitUntil(keeping);
+  if (!kept) return fresh;
+  const response = await Promise.race([fresh.catch(() => null), after(isInDoubt ? DOUBT_PATIENCE_MS : PATIENCE_MS, null)]);
+  if (response && !isDown(response)) return response;
+  if (!isInDoubt) event.waitUntil(keeping.then(tell));
+  return kept.response;
 }
 
 self.addEventListener('fetch', (event) => {
   const { method, url } = event.request;
-  if (method === 'GET' && isOwnFile(url)) event.respondWith(answer(event.request));
+  if (method !== 'GET' || !isOwnFile(url)) return;
+  if (keyOf(event.request) !== ROOT) event.respondWith(answer(event.request));
+  else event.respondWith(answerVisit(event).catch(() => fetch(event.request))); // the storage may be denied
 });
 
 // The node may have been upgraded: the file has changed then, or is gone.
 async function renew(cache, url) {
   if (versionOf(url)) return answer(new Request(url));
   const response = await fetch(url);
-  if (response.ok) await cache.put(url, response);
+  if (isFile(response)) await cache.put(url, response);
   else if (response.status === 404) await cache.delete(url, { ignoreVary: true });
   return response;
 }
@@ -62,7 +128,7 @@ async function renew(cache, url) {
 // Drops the versions that were used longest ago, and the modules of a page that was not bundled.
 async function prune(cache, current) {
   const urls = (await cache.keys()).map(keyOf).filter(isOwnFile);
-  const versions = [...new Set([current, ...urls.map(versionOf).filter(Boolean).reverse()])].slice(0, VERSIONS_MAX);
+  const versions = [...new Set([current, (await keptDocument(cache))?.version ?? current, ...urls.map(versionOf).filter(Boolean).reverse()])].slice(0, VERSIONS_MAX);
   const isStale = (url) => (versionOf(url) ? !versions.includes(versionOf(url)) : /\.(js|css|json)$/.test(url));
   await Promise.all(urls.filter(isStale).map((url) => cache.delete(url, { ignoreVary: true })));
 }
@@ -73,21 +139,25 @@ async function keepNamedFiles(loaded) {
   const version = [...loaded].map(versionOf).find(Boolean);
   if (version) await prune(cache, version);
   const urls = new Set([...loaded, ...(await cache.keys()).map(keyOf).filter((url) => isOwnFile(url) && !versionOf(url) && url !== ROOT)]);
-  for (const url of urls) { // which grows meanwhile
-    if (!loaded.has(url) || versionOf(url)) await renew(cache, url).catch(() => {});
-    const script = url.endsWith('.js') && await cache.match(url, { ignoreVary: true });
-    for (const [, name] of script ? (await script.text()).matchAll(NAMED_FILE) : []) {
-      const named = new URL(name, url).href;
-      if (isOwnFile(named) && urls.size < FILES_MAX) urls.add(named);
-    }
-  }
+  await keepWithNamed(cache, urls, (url) => (!loaded.has(url) || versionOf(url)) && renew(cache, url).catch(() => {}));
 }
 
-// Only a visit replaces the document. Fetched now, it may be that of another version, whose files are not kept.
+// In parallel: one by one, a slow link would outlast the worker.
+function keepWithNamed(cache, urls, keep) {
+  const follow = async (url) => {
+    await keep(url);
+    const script = url.endsWith('.js') && await cache.match(url, { ignoreVary: true });
+    const named = [...script ? (await script.text()).matchAll(NAMED_FILE) : []].map(([, name]) => new URL(name, url).href);
+    await Promise.all(named.filter((other) => isOwnFile(other) && !urls.has(other) && urls.size < FILES_MAX && urls.add(other)).map(follow));
+  };
+  return Promise.all([...urls].map(follow));
+}
+
 async function keepLoadedFiles(files) {
   const cache = await caches.open(CACHE);
-  if (await cache.match(ROOT, { ignoreVary: true })) files.delete(ROOT);
-  await cache.addAll([...files]);
+  files.delete(ROOT);
+  await Promise.all([...files].map((url) => renew(cache, url)));
+  if (!await keptDocument(cache)) await renewDocument(cache);
 }
 
 // The page names what it has loaded before this worker served it, and later asks for the rest.

@@ -34,9 +34,9 @@ function keep(token) {
   }
 }
 
-async function fetchToken(url) {
+async function fetchToken(url, slackMs) {
   const response = await fetch(url, {
-    credentials: 'include', cache: 'no-store', headers: { accept: 'application/json' }, signal: AbortSignal.timeout(FETCH_MS),
+    credentials: 'include', cache: 'no-store', headers: { accept: 'application/json' }, signal: AbortSignal.timeout(FETCH_MS + slackMs),
   });
   if (!response.ok) throw new Error(`${url} answered ${response.status}`);
   const { token } = await response.json();
@@ -111,7 +111,7 @@ export class Login {
       problem = 'The automatic login was refused. Reload to try again, or ask an admin.';
     } else if (tokenUrl) {
       try {
-        const fresh = await fetchToken(tokenUrl);
+        const fresh = await fetchToken(tokenUrl, this.#client.slackMs);
         keep(fresh);
         return fresh;
       } catch (error) {

@@ -14,6 +14,7 @@ export function demandedSetup(client, { token, userId }) {
   const reload = () => window.location.reload();
   const own = connect([client.url, ...client.nodes.map(({ url }) => url)], {
     followPeers: false,
+    adaptsTimeouts: true,
     getToken: ({ reason }, rejectedToken) => {
       if (rejectedToken) reload();
       return reason === 'TOKEN_EXPIRING' ? '' : token;

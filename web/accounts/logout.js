@@ -17,6 +17,7 @@ const REVOKE_MS = 4000;
  * @returns {Promise<boolean>} whether a node confirmed it in time
  */
 function revoke(client, token) {
+  const patienceMs = REVOKE_MS + 3 * client.slackMs; // it takes up to six round trips
   return new Promise((done) => {
     /** @param {boolean} isRevoked */
     const finish = (isRevoked) => {
@@ -25,12 +26,13 @@ function revoke(client, token) {
     };
     const revoker = connect([client.url, ...client.nodes.map(({ url }) => url)], {
       followPeers: false,
+      connectTimeoutMs: patienceMs,
       getToken: (_, rejectedToken) => {
         if (rejectedToken) finish(true);
         return token;
       },
     });
-    const deadline = performance.now() + REVOKE_MS;
+    const deadline = performance.now() + patienceMs;
     // The client does not repeat Logout, which could then end a newer session. This one has only the one token.
     const attempt = () => {
       revoker.call('Logout', {}, { retry: true, timeoutMs: deadline - performance.now() }).then(() => finish(true), (error) => {

@@ -71,7 +71,7 @@ export class ClusterPanel {
     const peers = hello?.peers ?? [];
     const answers = await Promise.all(peers.map(async (peer) => {
       try {
-        return await this.#clientOf(peer).call('Status', {}, { timeoutMs: ANSWER_MS });
+        return await this.#clientOf(peer).call('Status', {}, { timeoutMs: ANSWER_MS + this.#client.slackMs });
       } catch {
         return null;
       }

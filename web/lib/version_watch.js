@@ -1,5 +1,5 @@
-// Offers a reload when the page's node serves another version of the web UI. It never reloads by itself, which would
-// end uploads, and go back and forth in a mixed cluster.
+// Offers a reload when the page's node serves another version of the web UI. It reloads by itself only if the service
+// worker has started it from an outdated document, and then once: in a mixed cluster it would go back and forth.
 import { part } from './dom.js';
 
 const CHECK_MS = 10 * 60000;
@@ -26,6 +26,16 @@ export function watchVersion(client) {
       dueAtMs = Date.now() + AFTER_FAILOVER_MS;
     }
   }
+
+  let isUsed = false;
+  for (const event of ['pointerdown', 'keydown']) document.addEventListener(event, () => { isUsed = true; }, { capture: true, once: true });
+  navigator.serviceWorker?.addEventListener('message', ({ data }) => {
+    const [visit] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType('navigation'));
+    if (data.document === 'foreign' && client.state !== 'open') window.location.reload(); // to a proxy's login
+    if (data.document !== 'changed') return;
+    if (isUsed || visit?.type === 'reload') part('upgrade').hidden = false;
+    else window.location.reload();
+  });
 
   const checkIfDue = () => { if (!document.hidden && client.hello && Date.now() >= dueAtMs) check(CHECK_MS); };
   client.on('hello', () => {

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { findings } from '../lib/axe.mjs';
-import { assertNoComplaints, launch, visit, WITHOUT_WORKER } from '../lib/browser.mjs';
+import { assertNoComplaints, launch, visit, WITHOUT_WORKER, textOfFrame } from '../lib/browser.mjs';
 import { fromAccountMenu } from '../lib/sidebar.mjs';
 import { PASSWORD, SETUP_CODE, Team, join } from '../lib/team.mjs';
 
@@ -255,7 +255,7 @@ test('on a node of an earlier release the filters work, and nothing pretends to 
   await old.routeWebSocket(/\/ws$/, (socket) => {
     const server = socket.connectToServer();
     socket.onMessage((text) => server.send(text.replace(/"(ListGroups|ListTrash|ListAdminEvents|GetOrganization)"/, '"No$1"').replace(/,"filter":"\w+"/, '')));
-    server.onMessage((text) => socket.send(JSON.stringify(JSON.parse(text, (key, value) => (key === 'isGuest' ? undefined : value)))));
+    server.onMessage((text) => socket.send(JSON.stringify(JSON.parse(textOfFrame(text), (key, value) => (key === 'isGuest' ? undefined : value)))));
   });
   await old.goto(`${team.url}#general`);
   await fromAccountMenu(old, '#admin-button');

@@ -36,6 +36,7 @@ async function startBalancer(t) {
   const balancer = { releaseFor: () => OLD, admit: () => {}, onDial: () => {}, served: [], sockets: [] };
   const server = createServer(async (incoming, response) => {
     await balancer.admit(incoming.url);
+    if (balancer.gate?.(incoming, response)) return;
     const isNew = balancer.releaseFor(incoming.url) === NEW;
     const path = isNew ? incoming.url.replace(VERSION, (version) => (version === NEW ? OLD : NEW)) : incoming.url;
     const headers = { ...incoming.headers };
@@ -46,11 +47,13 @@ async function startBalancer(t) {
         body = gzipSync(gunzipSync(body).toString().replaceAll(OLD, NEW));
         Object.assign(reply.headers, { etag: '"new"', 'content-length': body.length });
       }
+      if (balancer.source) reply.headers['content-security-policy'] &&= reply.headers['content-security-policy'].replace('connect-src', `$& ${balancer.source}`);
       balancer.served.push({ path: incoming.url, status: reply.statusCode, bytes: body.length });
       response.writeHead(reply.statusCode, reply.headers).end(body);
     }).on('error', () => response.destroy()).end();
   });
   server.on('upgrade', (incoming, socket) => {
+    if (balancer.gate) return void socket.destroy();
     balancer.onDial();
     balancer.sockets.push(socket);
     const upstream = connect(port, host);
@@ -87,7 +90,7 @@ async function visitWithin(rounds, balancer, context) {
 }
 
 for (const [kind, options] of [['with', {}], ['without', WITHOUT_WORKER]]) {
-  test(`the WebSocket is dialed after 2 round trips, and after 1 on a later visit, ${kind} a service worker`, async (t) => {
+  test(`the WebSocket is dialed after 2 round trips, and after ${kind === 'with' ? 0 : 1} on a later visit, ${kind} a service worker`, async (t) => {
     const [balancer, context] = await Promise.all([startBalancer(t), newContext(t, options)]);
     const html = await (await fetch(cluster.urlOf(cluster.nodes[0]))).text();
     const named = [...new Set(html.match(/static-\w+\/[\w.-]+/g))].map((path) => `/${path}`);
@@ -102,8 +105,8 @@ for (const [kind, options] of [['with', {}], ['without', WITHOUT_WORKER]]) {
     assertNoComplaints(first.page);
     await first.page.close();
 
-    const later = await visitWithin([['/']], balancer, context);
-    assert.deepEqual(later.served.filter(({ path }) => path === '/' || named.includes(path)), [{ path: '/', status: 304, bytes: 0 }]);
+    const later = await visitWithin(kind === 'with' ? [] : [['/']], balancer, context);
+    assert.deepEqual(later.served.filter(({ path }) => path === '/' || named.includes(path)), kind === 'with' ? [] : [{ path: '/', status: 304, bytes: 0 }]);
   });
 }
 
@@ -137,6 +140,35 @@ test('an open tab keeps its parts over an upgrade, and offers the new version', 
   await connected(page);
   assert.equal(await versionOf(page), NEW);
   assert.ok(await page.isHidden('#upgrade'));
+});
+
+test('a kept document gives way to an upgrade, a rollback, another policy and the login of a proxy', async (t) => {
+  const [balancer, context] = await Promise.all([startBalancer(t), newContext(t)]);
+  const page = await visit(browser, balancer.url, { context, name: 'Ann' });
+  const kept = () => page.evaluate(async () => (await caches.match('./'))?.text());
+  const start = async () => {
+    await page.goto('about:blank');
+    await page.goto(balancer.url, { waitUntil: 'commit' });
+  };
+  const reloaded = () => until('a reload', () => page.evaluate(() => performance.getEntriesByType('navigation')[0].type === 'reload').catch(() => false));
+  await until('the kept page', kept);
+  for (const [version, source] of [[NEW], [OLD], [OLD, 'https://tokens.example']]) {
+    Object.assign(balancer, { releaseFor: () => version, source });
+    await start();
+    await reloaded();
+    assert.equal(await versionOf(page), version);
+    assert.ok((await kept()).includes(version));
+  }
+  const form = (response) => response.writeHead(200, { 'content-type': 'text/html' }).end('<p id="gate">Log in');
+  for (const redirects of [true, false]) {
+    balancer.gate = ({ url }, response) => (redirects && url !== '/gate' ? response.writeHead(302, { location: '/gate' }).end() : form(response));
+    await start();
+    await page.locator('#gate').waitFor();
+    assert.ok((await kept()).includes(OLD));
+    balancer.gate = null;
+    await start();
+    await connected(page);
+  }
 });
 
 test('in a mixed cluster the page starts, although its files are first requested from a node that lacks them', async (t) => {

@@ -729,11 +729,11 @@ test('refused tokens are tried with growing pauses', async () => {
   network.hello.wantsToken = true;
   const { client } = setup('ws://a/ws', { network, getToken: () => 'token', backoffMinMs: 20, backoffMaxMs: 5000, random: () => 1 });
   const since = performance.now();
-  for (let n = 2; n < 6; n += 1) {
+  for (let n = 1; n < 5; n += 1) {
     await network.socket(n);
     network.last.fail(await network.request('Authenticate'), Status.UNAUTHENTICATED, 'TOKEN_INVALID');
   }
-  await network.socket(6);
+  await network.socket(5);
   assert.ok(performance.now() - since >= 500, 'the pauses are 40, 80, 160 and 320 ms');
   network.last.answer(await network.request('Authenticate'), { subject: 'ann' });
   assert.equal(client.state, 'open');

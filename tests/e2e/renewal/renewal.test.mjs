@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
-import { WITHOUT_WORKER, assertNoComplaints, launch, say, visit } from '../lib/browser.mjs';
+import { WITHOUT_WORKER, assertNoComplaints, launch, say, visit, textOfFrame } from '../lib/browser.mjs';
 import { waitForText } from '../lib/people.mjs';
 import { Shipped } from '../lib/shipped.mjs';
 import { PASSWORD, SETUP_CODE, Team } from '../lib/team.mjs';
@@ -35,7 +35,7 @@ test('two tabs outlive their first token without a reload, though a response is 
       server.send(frame);
     });
     server.onMessage((frame) => {
-      const renewed = !lostToken && [JSON.parse(frame)].flat().find(({ id }) => renewals.has(id));
+      const renewed = !lostToken && [JSON.parse(textOfFrame(frame))].flat().find(({ id }) => renewals.has(id));
       if (!renewed) return socket.send(frame);
       lostToken = renewed.result.token;
       return socket.close();

@@ -1,0 +1,122 @@
+// raftogram.js and a node on a slow link: compression, conditional reads, few round trips, and timeouts that grow.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { deflateSync } from 'node:zlib';
+import WebSocket from 'ws';
+import { connect } from '../../../web/raftogram.js';
+import { until } from '../../integration/lib/cluster.mjs';
+import { SlowLink } from '../lib/slow_link.mjs';
+import { SETUP_CODE, Team } from '../lib/team.mjs';
+
+const GENERAL = { channelId: 'general' };
+let team;
+let root;
+
+before(async () => {
+  team = await Team.start(1);
+  root = await team.register(SETUP_CODE, 'root');
+  await root.call('CreateChannel', GENERAL, { retry: true });
+  await Promise.all(Array.from({ length: 100 }, (_, i) => root.send({ ...GENERAL, text: `Grüße ${i}` })));
+});
+after(() => team?.stop());
+
+async function dial(t, options = {}, settings = {}) {
+  const link = await SlowLink.start(team.cluster.nodes[0].http, settings);
+  const seen = { sent: [], compressed: 0, socket: null };
+  class Recording extends WebSocket {
+    constructor(...values) {
+      super(...values);
+      seen.socket = this.on('message', (_, isBinary) => { seen.compressed += isBinary; });
+    }
+
+    send(frame) {
+      seen.sent.push(JSON.parse(frame).method);
+      super.send(frame);
+    }
+  }
+  const client = connect(link.url, { WebSocket: Recording, followPeers: false, getToken: () => root.session.token, ...options });
+  t.after(() => {
+    client.close();
+    link.close();
+  });
+  return { client, link, seen };
+}
+
+test('results and large pages are compressed on request, but no small page, credential or search', async (t) => {
+  for (const compress of [false, true]) {
+    const { client, seen } = await dial(t, { compress });
+    assert.deepEqual(await client.call('ReadHistory', GENERAL), await root.call('ReadHistory', GENERAL));
+    const subscription = client.subscribe('general');
+    await until('the first page', () => subscription.cursor >= 100n);
+    const { sequence } = await root.send({ ...GENERAL, text: 'live '.repeat(200) });
+    await until('the live message', () => subscription.lastSequence === sequence);
+    for (const [method, params] of [['CreateToken', { name: 'a' }], ['SearchMessages', { query: 'Grüße' }]]) {
+      const id = method.repeat(100); // which makes any response large enough
+      const answered = new Promise((done) => { seen.socket.on('message', (data, isBinary) => (isBinary || data.includes(id)) && done()); });
+      seen.socket.send(JSON.stringify({ jsonrpc: '2.0', id, method, params, compress: true }));
+      await answered;
+    }
+    assert.equal(seen.compressed, compress ? 2 : 0);
+  }
+});
+
+test('frames keep their order, and a damaged or huge one ends the connection', async (t) => {
+  const { client, seen } = await dial(t, { compress: true });
+  const methods = [];
+  client.on('notification', ({ method }) => methods.push(method));
+  for (const invalid of [Buffer.from('damaged'), deflateSync(`{"method":"huge"}${' '.repeat(1 << 20)}`)]) {
+    await client.call('WhoAmI');
+    const { socket } = seen;
+    for (const data of [deflateSync('{"method":"a"}'), '{"method":"b"}', invalid, '{"method":"c"}']) socket.onmessage({ data });
+    await until('another connection', () => seen.socket !== socket);
+    assert.deepEqual(methods.splice(0), ['a', 'b']);
+  }
+});
+
+test('a conditional read sends only a changed result, after all checks', async (t) => {
+  const { client } = await dial(t, { compress: true });
+  const params = { channelId: 'tags' };
+  await root.call('CreateChannel', params);
+  const read = (tag) => client.readIfChanged('ReadHistory', params, tag);
+  const { tag } = await read('');
+  assert.deepEqual(await read(tag), { isChanged: false, tag });
+  await root.send({ ...params, text: 'new' });
+  const changed = await read(tag);
+  assert.equal(changed.result.messages.length, 1);
+  assert.deepEqual(await read('x'.repeat(1000)), changed);
+  client.hello.hasTags = false; // as in 0.2.0
+  assert.deepEqual(await read(changed.tag), { ...changed, tag: '' });
+  client.hello.hasTags = true;
+  await root.call('DeleteChannel', params);
+  await assert.rejects(read(changed.tag), { reason: 'CHANNEL_NOT_FOUND' });
+  await assert.rejects(client.readIfChanged('CreateChannel', params, ''), TypeError);
+});
+
+test('a start takes one connection, and only reads go out with Authenticate', async (t) => {
+  const { client, link, seen } = await dial(t, { readsEarly: true });
+  let early;
+  client.on('identity', () => { early = [...seen.sent]; });
+  await Promise.all([client.send({ ...GENERAL, text: 'a' }), ...['ReadHistory', 'JoinChannel', 'ListPins'].map((method) => client.call(method, GENERAL))]);
+  assert.deepEqual(early, ['Authenticate', 'ReadHistory']);
+  assert.deepEqual(link.requests, ['GET /ws']);
+});
+
+test('early reads outlast a refused token', async (t) => {
+  const { client } = await dial(t, { readsEarly: true, getToken: (_, rejected) => (rejected ? root.session.token : 'wrong') });
+  const subscription = client.subscribe('general');
+  assert.equal((await client.call('WhoAmI')).user.userId, 'root');
+  await until('the messages', () => subscription.cursor >= 100n);
+});
+
+test('timeouts grow on a link that is slower than they are, and a call outlasts a tunnel', async (t) => {
+  const { client, link } = await dial(t, { connectTimeoutMs: 500, adaptsTimeouts: true }, { roundTripMs: 250, setupRoundTrips: 2 });
+  await until('a connection', () => client.state === 'open');
+  await client.call('WhoAmI', {}, { timeoutMs: 100 });
+  link.roundTripMs = 0;
+  link.enterTunnel();
+  const { up } = link.bytes;
+  const asked = client.call('WhoAmI');
+  await until('the lost request', () => link.bytes.up > up);
+  link.leaveTunnel();
+  await asked;
+});
