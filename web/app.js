@@ -197,6 +197,7 @@ const composer = new Composer({
   memory,
   timeline,
   person,
+  files: outbox.files,
   commands,
   maySend,
   onSend: send,

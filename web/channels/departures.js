@@ -1,5 +1,5 @@
 // What becomes of the user's own things when a channel goes. If it was made private, they follow it to its new id.
-// Otherwise the user is offered the text that they had not sent.
+// Otherwise the user is offered the text and files that they had not sent.
 import { alertWith } from '../compose/send_alerts.js';
 import { part } from '../lib/dom.js';
 import { memory } from '../lib/memory.js';
@@ -55,7 +55,7 @@ export class Departures {
   moved(oldId, newId) {
     const { channels, timeline, outbox, composer, showChannel } = this.#parts;
     const isOpen = timeline.channelId === oldId;
-    const news = isOpen && channels.get(oldId) && `This channel is now private.${composer.hasFiles ? ' Attach your files again.' : ''}`;
+    const news = isOpen && channels.get(oldId) && 'This channel is now private.';
     if (isOpen) timeline.close(); // which stores the place
     const hasDrafts = memory.moveChannel(oldId, newId);
     outbox.move(oldId, newId);
@@ -129,7 +129,7 @@ export class Departures {
     }
     /** @type {Choice} */
     const isGone = (channelId) => gone.includes(channelId) && this.#offered.has(channelId);
-    const alert = this.#offer([...gone.flatMap(draftsIn), ...outbox.textsIn(isGone)], () => {
+    const alert = this.#offer([...gone.flatMap(draftsIn), ...outbox.textsIn(isGone)], outbox.filesIn(isGone), () => {
       memory.forgetChannels(isGone);
       outbox.discardIn(isGone);
       if (isGone(timeline.channelId ?? '')) composer.show(timeline.channelId);
@@ -144,22 +144,23 @@ export class Departures {
   async losing(isLost) {
     const drafts = memory.unfinishedChannelIds.filter(isLost).flatMap(draftsIn);
     await this.#parts.outbox.loaded;
-    this.#offer([...drafts, ...this.#parts.outbox.textsIn(isLost)]);
+    this.#offer([...drafts, ...this.#parts.outbox.textsIn(isLost)], this.#parts.outbox.filesIn(isLost));
   }
 
   /**
    * @param {string[]} all
+   * @param {import('../trash/unsent_dialog.js').UnsentFile[]} files
    * @param {() => void} [erase] takes them out of the browser's storage, if they are there
    */
-  #offer(all, erase) {
+  #offer(all, files, erase) {
     const texts = all.filter((text) => text.trim() !== '');
-    if (texts.length === 0 || part('app').hidden) return undefined;
+    if (texts.length + files.length === 0 || part('app').hidden) return undefined;
     const discard = () => {
       erase?.();
       alert.remove();
     };
-    const alert = alertWith('A conversation is no longer available, and you had unsent text in it.', 'Show',
-      () => withDialog(({ openUnsent }) => openUnsent({ texts, isStored: erase !== undefined, discard })));
+    const alert = alertWith(`A conversation is no longer available, and you had unsent ${files.length > 0 ? 'files' : 'text'} in it.`, 'Show',
+      () => withDialog(({ openUnsent }) => openUnsent({ texts, files, isStored: erase !== undefined, discard })));
     return alert;
   }
 }

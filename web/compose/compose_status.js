@@ -31,8 +31,7 @@ export class ComposeStatus {
   /** @type {HTMLElement[]} */
   elements = [this.#notice, this.#paused, part('about')];
   #pausedKey = '';
-  /** @type {'' | 'question' | 'held'} what the notice is, if it lasts only while the draft stays as it is */
-  #kind = '';
+  #isQuestion = false; // the notice lasts only while the draft stays as it is
   #timeline;
   #person;
   #actionsOf;
@@ -78,7 +77,7 @@ export class ComposeStatus {
    * @param {...Action} actions
    */
   notify(text, ...actions) {
-    this.#kind = '';
+    this.#isQuestion = false;
     this.#notice.replaceChildren(...text ? [make('span', {}, text), ...actions.map(buttonOf)] : []);
   }
 
@@ -89,18 +88,8 @@ export class ComposeStatus {
    */
   ask(text, ...actions) {
     this.notify(text, ...actions);
-    this.#kind = 'question';
+    this.#isQuestion = true;
   }
 
-  withdrawQuestion() { if (this.#kind === 'question') this.notify(''); }
-
-  /** @param {(() => void) | undefined} cancel undefined unless the draft waits for its files */
-  showHeld(cancel) {
-    if (cancel) {
-      this.notify('This message will be sent when its files are uploaded. Keep this tab open.', ['Do not send', cancel]);
-      this.#kind = 'held';
-    } else if (this.#kind === 'held') {
-      this.notify('');
-    }
-  }
+  withdrawQuestion() { if (this.#isQuestion) this.notify(''); }
 }

@@ -8,7 +8,6 @@ import { byId, make, setText } from '../lib/dom.js';
 import { Drafts, EDITS_MAX } from './drafts.js';
 import { withEmoji } from '../markup/emoji.js';
 import { byteCount } from '../lib/format.js';
-import { HeldMessages } from './held_messages.js';
 import { alertAbout } from './send_alerts.js';
 import { directTypingTo } from '../lib/typing_focus.js';
 import { UploadTray } from '../files/upload_tray.js';
@@ -21,7 +20,7 @@ export class Composer {
   #client;
   #memory;
   #commands;
-  #held;
+  #files;
   #maySend; // (text, again) => whether nothing needs to be asked first
   #onSend; // ({channelId, text, targetSequence, files}) => whether it was accepted
   #onEdit; // ({channelId, text, targetSequence, original}) => whether it was accepted
@@ -43,7 +42,7 @@ export class Composer {
   #terms = { isAllowed: true, label: '', reason: '', refusals: {} }; // see allow()
   #isFull = false;
 
-  constructor({ client, memory, timeline, person, commands, maySend, onSend, onEdit, onType, onDraft }) {
+  constructor({ client, memory, timeline, person, files, commands, maySend, onSend, onEdit, onType, onDraft }) {
     this.#commands = commands;
     this.#maySend = maySend;
     this.#onEdit = onEdit;
@@ -54,8 +53,9 @@ export class Composer {
     this.#onDraft = onDraft;
     const actionsOf = (edit) => [['Resume', () => this.edit(edit)], ['Discard', () => this.#discardEdit(edit)]];
     this.#status = new ComposeStatus({ timeline, person, actionsOf });
-    this.#uploads = new UploadTray({ client, field: this.#field, onChange: () => this.#uploadsChanged() });
-    this.#held = new HeldMessages({ uploads: this.#uploads, onReady: (held) => this.#send(held), onStopped: (place, why) => this.tell(place, why) });
+    this.#files = files;
+    this.#uploads = new UploadTray({ client, files, field: this.#field });
+    files.addEventListener('change', () => this.#changed());
     this.#form.before(this.#standIn, this.#box);
     this.#box.append(...this.#status.elements, this.#audience, this.#refusal, this.#form);
     this.#field.before(this.#uploads.element);
@@ -64,7 +64,6 @@ export class Composer {
       if (!this.#drafts) return;
       this.#drafts.text = this.#field.value;
       this.#status.withdrawQuestion();
-      this.#followHeld();
       this.#changed();
       this.#onDraft();
       if (commands.isMessage(this.#field.value) && !this.#drafts.edit) onType();
@@ -90,11 +89,6 @@ export class Composer {
   // Where the box is.
   get place() { return { channelId: this.#channelId, thread: this.#drafts?.thread ?? 0 }; }
 
-  get hasFiles() { return this.#uploads.at(this.place).count > 0; }
-
-  // What waits there for its files, if anything does.
-  get heldMessage() { return this.#held.at(this.place)?.message; }
-
   show(channelId) {
     this.#moveHome();
     this.#channelId = channelId;
@@ -113,7 +107,23 @@ export class Composer {
     else alertAbout(place, text);
   }
 
-  forgetFiles(isLost) { this.#uploads.forget(isLost); }
+  // The files stay with their drafts.
+  forgetFiles(isLost) { for (const upload of this.#files.drafts) if (isLost(upload.record.channelId)) upload.stop(); }
+
+  // Adds text and files, such as those that another app has shared, to the draft of a conversation, which need not be
+  // open. Resolves to whether all files were taken and the browser has stored them; otherwise the user is told.
+  receive({ channelId, text = '', files = /** @type {File[]} */ ([]) }) {
+    const place = { channelId, thread: 0 };
+    if (channelId === this.#channelId) {
+      this.#closeThread();
+      this.insert(text);
+    } else {
+      const drafts = new Drafts(this.#memory, channelId);
+      drafts.pauseEdit();
+      drafts.text = [drafts.text, text].filter(Boolean).join('\n');
+    }
+    return this.#uploads.add(place, files, (problem) => this.tell(place, problem));
+  }
 
   // `message`: {sequence, text, hasFiles}. Returns whether the edit has begun.
   edit(message) {
@@ -139,7 +149,6 @@ export class Composer {
     this.#drafts.thread = sequence;
     this.#thread = callbacks;
     this.#standIn.hidden = false;
-    host.onchange = () => Object.assign(this.#held.at(this.place)?.message ?? {}, callbacks.placing());
     host.append(this.#box);
     this.#render({ takesFocus: !isTouch.matches });
   }
@@ -160,7 +169,7 @@ export class Composer {
   }
 
   // Takes back an entry of the outbox, with its target if that still exists.
-  rewrite({ kind, text, targetSequence, reason, files = [] }) {
+  rewrite({ kind, text, targetSequence, reason, uploads, files = [] }) {
     const hasTarget = targetSequence > 0 && !['TARGET_NOT_FOUND', 'CLUSTER_CHANGED'].includes(reason);
     const isEdit = kind === 'EDIT' && hasTarget && !this.#drafts.has(targetSequence);
     if (isEdit && this.#drafts.beginEdit({ sequence: targetSequence, text: '' })) {
@@ -171,11 +180,17 @@ export class Composer {
       if (!kind && hasTarget && !this.#drafts.replyTo) this.reply({ sequence: targetSequence });
       this.insert(text);
     }
+    for (const upload of this.#files.of({ uploads })) upload.update({ ...this.place, clusterId: this.#memory.clusterId });
     this.#status.notify(files.length > 0 ? `Attach again: ${files.map(({ name }) => name).join(', ')}` : '');
   }
 
-  // Offers to take back an entry that has just been discarded.
-  offerRewrite(entry) { this.#status.notify('The unsent text was discarded.', ['Undo', () => this.rewrite(entry)]); }
+  // Offers to take back an entry that has just been discarded. `copies`: the promise of its files.
+  offerRewrite(entry, copies) {
+    this.#status.notify(`The unsent ${entry.uploads ? 'message' : 'text'} was discarded.`, ['Undo', async () => {
+      this.rewrite(entry);
+      this.#uploads.add(this.place, await copies);
+    }]);
+  }
 
   // Begins to address somebody.
   mention(name) {
@@ -226,7 +241,7 @@ export class Composer {
       channelId: place.channelId,
       written,
       isInThread: place.thread !== 0,
-      hasFiles: this.#uploads.at(place).count > 0,
+      hasFiles: this.#files.at(place).length > 0,
       isStillOpen: () => this.#isAt(place),
       post: (text) => this.#post(place, draft, text),
       clear: () => this.#clear(place, draft),
@@ -247,23 +262,15 @@ export class Composer {
 
   #post(place, draft, text) {
     if (!this.#isAt(place) || this.#drafts.text !== draft || !this.#maySend(text, () => this.#post(place, draft, text))) return;
-    const { count, isReady, hasFailed } = this.#uploads.at(place);
     const message = { channelId: place.channelId, text, ...(place.thread && this.#thread.placing()), targetSequence: this.#targetSequence };
     this.#status.notify('');
-    if (isReady) this.#send({ place, draft, message });
-    else if (hasFailed) this.#uploads.explainFailure();
-    else this.#held.add({ place, draft, message, fileCount: count });
-    this.#render();
-  }
-
-  #send({ place, draft, message }) {
-    this.#held.release(place);
-    if (!this.#onSend({ ...message, files: this.#uploads.at(place).files })) {
+    this.#field.focus();
+    if (!this.#uploads.check()) return;
+    if (!this.#onSend({ ...message, files: this.#files.at(place) })) {
       this.tell(place, 'Your message was not sent: too many others are waiting.');
       return;
     }
-    if (place.thread && this.#isAt(place)) this.#thread.onSent();
-    this.#uploads.empty(place);
+    if (place.thread) this.#thread.onSent();
     this.#clear(place, draft, { withTarget: true });
   }
 
@@ -314,24 +321,6 @@ export class Composer {
     this.#standIn.hidden = true;
   }
 
-  // ---- a message that waits for its files ---------------------------------------------------------
-
-  #followHeld() {
-    const { place } = this;
-    if (this.#drafts && !this.#drafts.edit) this.#held.compare(place, this.#drafts.text, this.#targetSequence);
-    this.#status.showHeld(this.#held.at(place) && (() => {
-      this.#held.release(place);
-      this.#render();
-    }));
-  }
-
-  #uploadsChanged() {
-    if (!this.#held) return;
-    this.#held.follow();
-    this.#followHeld();
-    this.#changed();
-  }
-
   // ---- drawing ------------------------------------------------------------------------------------
 
   // Puts the text of the drafts into the box.
@@ -342,7 +331,6 @@ export class Composer {
     this.#form.classList.toggle('is-editing', Boolean(this.#drafts?.edit));
     this.#uploads.show(this.place);
     this.#status.withdrawQuestion();
-    this.#followHeld();
     this.refresh();
     this.#label();
     this.#changed();
@@ -371,8 +359,8 @@ export class Composer {
     this.#count.hidden = bytes < bytesMax * 0.8;
     this.#count.classList.toggle('is-over', isLong);
     if (!this.#count.hidden) setText(this.#count, `${byteCount(bytes)} of ${byteCount(bytesMax)}`);
-    const isEmpty = this.#field.value.trim() === '' && !(edit ? edit.hasFiles : this.#uploads.at(this.place).count > 0);
+    const isEmpty = this.#field.value.trim() === '' && !(edit ? edit.hasFiles : this.#files.at(this.place).length > 0);
     this.#button.disabled = isLong || this.#isFull || !this.isAllowed || isEmpty;
-    this.#uploads.isAllowed = this.isAllowed && !edit;
+    this.#uploads.render({ isAllowed: this.isAllowed, isEditing: Boolean(edit) });
   }
 }

@@ -5,14 +5,18 @@
 // sends only its own messages; those of others stay in the store.
 // Edits, deletions and reactions are messages too: their entries have a `kind`. One that fails blocks nothing,
 // and none waits for a failed message: their targets are stored already.
+// A message with `uploads` waits for those, and its author's later messages in the channel wait with it.
 import { Status, isPassing, newClientMessageId } from '../raftogram.js';
+import { explainFileError } from '../files/file_words.js';
 import { explain } from '../lib/format.js';
 import { movedTo } from '../make_private/moves.js';
 import { OutboxStore } from './outbox_store.js';
 import { SenderLease } from './sender_lease.js';
 import { wellFormed } from '../lib/text.js';
+import { UnsentFiles, copiesOf } from './unsent_files.js';
 
 const ENTRIES_MAX = 200;
+const REUPLOADS_MAX = 2; // of a message whose files the cluster no longer has
 const PAUSE_MIN_MS = 250; // between two attempts of one message
 const PAUSE_MAX_MS = 5000;
 const KEEP_MS = 3000; // after which a message that is not kept yet is said to be in this tab only
@@ -28,16 +32,21 @@ export const UNSENDABLE = ['INVALID_FIELD', 'PAYLOAD_TOO_LARGE', 'FRAME_TOO_LARG
 // An error without a status was thrown before anything was sent.
 const isInvalid = ({ code, reason }) => code === Status.INVALID_ARGUMENT || code < 0 || (code === undefined && !reason);
 
-const reasonOf = (error) => (isInvalid(error) && !UNSENDABLE.includes(error.reason) ? 'INVALID_FIELD' : error.reason);
+const reasonOf = (error) => (isInvalid(error) && !UNSENDABLE.includes(error.reason) && !error.reason?.startsWith('FILE') ? 'INVALID_FIELD' : error.reason);
 
 const needsWriter = (error) => (!isPassing(error) && error.reason !== 'CLOSED') || LASTING.has(error.reason);
 
 // Returns whether there is nothing left to do and no text to lose.
 const isMoot = ({ kind }, error) => (kind === 'REACTION' ? needsWriter(error) : kind === 'DELETE' && error.reason === 'TARGET_NOT_FOUND');
 
-const isBlocking = ({ kind, state, reason }) => !kind && state === 'failed' && !UNSENDABLE.includes(reason);
+const isBlocking = ({ kind, uploads, state, reason }) => !kind && !uploads && state === 'failed' && !UNSENDABLE.includes(reason);
 
-const describe = (error) => (error.reason === 'FILE_NOT_FOUND' ? 'its files have expired, because they were not sent within an hour' : explain(error));
+function describe(error, { uploads }) {
+  if (uploads) return explainFileError(error);
+  return error.reason === 'FILE_NOT_FOUND' ? 'its files have expired, because they were not sent within an hour' : explain(error);
+}
+
+const uploadIdsOf = ({ uploads = [] }) => uploads.map(({ id }) => id);
 
 export class Outbox {
   #client;
@@ -69,13 +78,23 @@ export class Outbox {
     this.#onChange = onChange;
     this.#store = new OutboxStore({
       onPut: (stored) => this.#putElsewhere(stored),
-      onRemove: (id) => this.#removedElsewhere(id),
+      onRemove: (id, fileIds) => {
+        this.files.forget(fileIds);
+        this.#removedElsewhere(id);
+      },
+      onFile: (record, changes) => this.files.updatedElsewhere(record, changes),
       onCleared: () => {
+        this.files.keepAll();
         for (const entry of this.#unsent) {
           entry.isKept = false;
           this.#keep(entry);
         }
       },
+    });
+    this.files = new UnsentFiles({ client, memory, store: this.#store, sentIds: () => this.#entries.flatMap(uploadIdsOf) });
+    this.files.addEventListener('change', () => {
+      for (const channelId of new Set(this.#own.filter(({ uploads }) => uploads).map((entry) => entry.channelId))) this.#flush(channelId);
+      this.#onChange();
     });
     this.loaded = this.#load();
     const flush = () => this.#flushAll();
@@ -89,11 +108,16 @@ export class Outbox {
   // Messages that are sent without an action of the user.
   get waitingCount() { return this.#own.filter(({ kind, state }) => !kind && state === 'sending').length; }
 
-  // Messages that would be lost with a logout.
-  get unsentCount() { return this.#own.filter(({ state }) => state !== 'sent').length; }
+  // Messages, and drafts with files, that would be lost with a logout.
+  get unsentCount() {
+    return this.#own.filter(({ state }) => state !== 'sent').length + new Set(this.files.drafts.map(({ record }) => `${record.thread} ${record.channelId}`)).size;
+  }
 
   // Messages that would be lost with this page.
-  get unstoredCount() { return this.#unsent.filter(({ isRefused }) => isRefused).length; }
+  get unstoredCount() {
+    if (OutboxStore.isErased) return 0;
+    return this.#unsent.filter((entry) => entry.isRefused || this.files.of(entry).some(({ isOnlyHere, isCopying }) => isOnlyHere && !isCopying)).length;
+  }
 
   // Number of failed messages, by channel.
   get failed() {
@@ -105,20 +129,29 @@ export class Outbox {
   }
 
   // Each has the fields that outbox_store.js keeps and `problem` (why the last try failed) and
-  // `isHeld` (behind one that failed) and `canRetry`.
+  // `isHeld` (behind one that failed or needs an upload) and `canRetry`.
   entriesIn(channelId) {
     const blocked = new Set(); // authors
     return this.#own.filter((entry) => entry.channelId === channelId).map((entry) => {
       // In another cluster the target's sequence is that of another message.
       const canRetry = !entry.kind || entry.clusterId === this.#client.clusterId;
       const shown = { ...entry, canRetry, isHeld: blocked.has(this.#queueOf(entry)) && !entry.kind && entry.state === 'sending' };
-      if (isBlocking(entry)) blocked.add(this.#queueOf(entry));
+      if (isBlocking(entry) || this.#needsUpload(entry)) blocked.add(this.#queueOf(entry));
       return shown;
     });
   }
 
   // Of the entries for this cluster. Those for another one are reported by themselves.
-  get channelIds() { return [...new Set(this.#own.filter(({ reason }) => reason !== 'CLUSTER_CHANGED').map(({ channelId }) => channelId))]; }
+  get channelIds() {
+    const all = [...this.#own.filter(({ reason }) => reason !== 'CLUSTER_CHANGED'), ...this.files.drafts.map(({ record }) => record)];
+    return [...new Set(all.map(({ channelId }) => channelId))];
+  }
+
+  // The names of the unsent files there, also those of drafts, each with the promise of a copy.
+  filesIn(isMeant) {
+    return this.files.own.filter(({ record }) => isMeant(record.channelId))
+      .map((upload) => ({ name: upload.record.name, copy: copiesOf([upload]).then(([file]) => file) }));
+  }
 
   // The unsent texts for the channels for whose id `isMeant` is true.
   textsIn(isMeant) {
@@ -127,9 +160,12 @@ export class Outbox {
 
   isSendingIn(channelId) { return this.#entries.some((entry) => entry.channelId === channelId && entry.controller); }
 
-  // Adds a message and returns its entry; false if the outbox is full.
+  // Adds a message with `files`, the Uploads of its draft. Returns false if the outbox is full.
+  // The same reaction as one that still waits takes that one back.
   add({ channelId, authorId, kind, text, targetSequence = 0, files = [], inThread, alsoInChannel }) {
     if (this.isFull) return false;
+    const same = kind === 'REACTION' && this.entriesIn(channelId).findLast((other) => other.kind === kind && other.state === 'sending' &&
+      other.authorId === authorId && other.targetSequence === targetSequence && other.text === text);
     const entry = this.#adopt({
       clientMessageId: `${this.#memory.browserId}-${newClientMessageId()}`,
       order: Math.max(Date.now(), (this.#entries.at(-1)?.order ?? 0) + 1), // after those that are not loaded yet
@@ -140,7 +176,9 @@ export class Outbox {
       authorId,
       kind,
       text,
-      files: files.length > 0 ? files : undefined, // [{fileId, name, contentType, size}]
+      // Only rows of 0.2.0 have `files` instead, which are uploaded: [{fileId, name, contentType, size}].
+      uploads: files.length > 0 ? files.map(({ record }) => ({ ...record })) : undefined,
+      undoes: same && !same.undoes ? same.clientMessageId : undefined,
       targetSequence, // of the message that it is about; 0: none
       inThread,
       alsoInChannel,
@@ -157,6 +195,7 @@ export class Outbox {
   // Allows sending for memory.subject, and stops the calls that were made for another user.
   identified() {
     this.#isIdentified = true;
+    this.files.identified();
     for (const entry of this.#entries) if (this.#hasOtherName(entry)) entry.controller?.abort();
     this.#flushAll();
     this.#onChange();
@@ -169,29 +208,37 @@ export class Outbox {
     const { subject } = this.#memory;
     if (subject) Object.assign(entry, { subject, authorId: subject });
     if (entry.reason === 'CLUSTER_CHANGED' && !entry.kind) entry.targetSequence = 0; // it would quote another message
-    Object.assign(entry, { state: 'sending', note: '', reason: '', problem: '', clusterId: this.#client.clusterId });
+    for (const upload of this.files.of(entry)) {
+      if (entry.reason === 'LOCATION_KEPT') upload.allowLocation();
+      upload.wake();
+    }
+    Object.assign(entry, { state: 'sending', note: '', reason: '', problem: '', reuploads: 0, clusterId: this.#client.clusterId });
     this.#keep(entry);
     this.#wake(entry.channelId);
     this.#flush(entry.channelId);
     this.#onChange();
   }
 
-  discard(clientMessageId) {
+  // `keepsFiles`: they go back to a draft.
+  discard(clientMessageId, { keepsFiles = false } = {}) {
     const entry = this.#find(clientMessageId);
     if (!entry) return;
-    this.#drop(entry);
+    if (!keepsFiles) for (const upload of this.files.of(entry)) upload.discard();
+    this.#drop(entry, { keepsFiles });
     this.#flush(entry.channelId);
     this.#onChange();
   }
 
-  // Discards the user's messages for the channels for whose id `isLost` is true.
+  // Discards the user's messages and files for the channels for whose id `isLost` is true.
   async discardIn(isLost) {
     await this.loaded;
     for (const entry of this.#own.filter(({ channelId }) => isLost(channelId))) this.discard(entry.clientMessageId);
+    this.files.remove(this.files.drafts.filter(({ record }) => isLost(record.channelId)));
   }
 
   // Client message ids carry over to a channel's new id, so what is in flight is still stored once.
   move(oldId, newId) {
+    this.files.move(oldId, newId);
     const entries = this.#own.filter(({ channelId }) => channelId === oldId);
     for (const entry of entries) {
       entry.channelId = newId;
@@ -252,9 +299,10 @@ export class Outbox {
   // ---- what is kept -----------------------------------------------------------------------------
 
   // Beside the fields of the store: isKept, isRefused (the store did not take it), problem, controller (of
-  // the call in flight).
+  // the call in flight), isUploading, reuploads.
   #adopt(stored, { isKept = false } = {}) {
-    const entry = { ...stored, isKept, isRefused: false, problem: '', controller: null };
+    const entry = { ...stored, isKept, isRefused: false, problem: '', controller: null, isUploading: false, reuploads: 0 };
+    for (const record of entry.uploads ?? []) this.files.adopt(record); // its own row may not have been kept
     // Earlier versions kept no subject. It was the author, unless the user chose that name.
     entry.subject ??= entry.authorId === this.#memory.name ? '' : entry.authorId;
     this.#entries.push(entry);
@@ -269,7 +317,10 @@ export class Outbox {
       this.#onChange();
     };
     const timer = setTimeout(begin, LOAD_MS);
-    for (const stored of await this.#store.load()) {
+    const { entries, files } = await this.#store.load();
+    for (const record of files) this.files.adopt(record);
+    if (this.#isIdentified) this.files.identified();
+    for (const stored of entries) {
       if (!this.#find(stored.clientMessageId)) this.#adopt(stored, { isKept: true });
     }
     clearTimeout(timer);
@@ -297,10 +348,17 @@ export class Outbox {
     if (entry) this.#keep(entry);
   }
 
-  #drop(entry) {
+  #unstore(entry, { keepsFiles = false } = {}) {
+    const fileIds = keepsFiles ? [] : uploadIdsOf(entry);
+    this.#store.remove(entry.clientMessageId, fileIds).then(() => this.#keepAgain());
+    this.files.forget(fileIds);
+    if (entry.uploads) this.files.changed();
+  }
+
+  #drop(entry, options) {
     this.#entries = this.#entries.filter((other) => other !== entry);
     entry.controller?.abort();
-    this.#store.remove(entry.clientMessageId).then(() => this.#keepAgain());
+    this.#unstore(entry, options);
     this.#wake(entry.channelId);
   }
 
@@ -309,6 +367,7 @@ export class Outbox {
     if (entry?.state === 'sent') return;
     if (entry) Object.assign(entry, stored, { isKept: true, isRefused: false });
     else this.#adopt(stored, { isKept: true });
+    if (stored.state === 'failed') this.#stopUploads(stored);
     this.#inOrder();
     this.#wake(stored.channelId);
     this.#flush(stored.channelId);
@@ -319,14 +378,15 @@ export class Outbox {
   #removedElsewhere(clientMessageId) {
     const entry = this.#find(clientMessageId);
     if (!entry || entry.state === 'sent') return;
-    this.#drop(entry);
+    this.#drop(entry, { keepsFiles: true }); // the other tab has removed those that go
     this.#flush(entry.channelId);
     this.#onChange();
   }
 
   // The page was suspended, and received no events.
   async #reload() {
-    const stored = await this.#store.load();
+    const { entries: stored, files } = await this.#store.load();
+    this.files.reload(files);
     const ids = new Set(stored.map(({ clientMessageId }) => clientMessageId));
     for (const entry of this.#unsent) {
       if (entry.isKept && !ids.has(entry.clientMessageId)) this.#removedElsewhere(entry.clientMessageId);
@@ -335,8 +395,52 @@ export class Outbox {
   }
 
   #fail(entry, error) {
-    Object.assign(entry, { state: 'failed', note: `Not sent: ${describe(error)}`, reason: reasonOf(error), problem: '' });
+    Object.assign(entry, { state: 'failed', note: `Not sent: ${describe(error, entry)}`, reason: reasonOf(error), problem: '' });
+    this.#stopUploads(entry);
     return this.#keep(entry, { isUpdate: entry.isKept }); // another tab may have discarded it
+  }
+
+  // ---- uploading --------------------------------------------------------------------------------
+
+  // A message for another cluster or of another name needs none: #send() fails it.
+  #needsUpload(entry) {
+    const isForHere = (!entry.clusterId || entry.clusterId === this.#client.clusterId) && !this.#hasOtherName(entry);
+    return entry.state === 'sending' && isForHere && this.files.of(entry).some(({ record }) => !record.stored);
+  }
+
+  #stopUploads(entry) { for (const upload of this.files.of(entry)) upload.stop(); }
+
+  // Messages that shared the last slots could all be refused, so one waits for the others that have some.
+  async #upload(entry) {
+    const uploads = this.files.of(entry);
+    const isAhead = (other) => other !== entry && other.uploads && (other.isUploading || other.controller);
+    if (entry.isUploading || (!this.files.hasSlotsFor(uploads) && this.#entries.some(isAhead))) return;
+    entry.isUploading = true;
+    await Promise.all(uploads.map(async (upload) => {
+      await upload.start();
+      const { error } = upload;
+      if (!error || entry.state !== 'sending' || !this.#entries.includes(entry)) return;
+      const { channelId } = entry;
+      if (movedTo(error)) this.#onMoved(channelId, movedTo(error));
+      if (entry.channelId !== channelId) return;
+      this.#fail(entry, error);
+      this.#onRefused(entry, error.code === Status.PERMISSION_DENIED ? error : new Error(explainFileError(error)));
+    }));
+    entry.isUploading = false;
+    this.#flush(entry.channelId);
+    this.files.changed();
+  }
+
+  // The cluster drops an upload after an hour, and a restored one may never have had it. It does not say which file is
+  // gone. Returns whether they are uploaded again.
+  #uploadAgain(entry, fileIds) {
+    if (!entry.uploads || entry.reuploads === REUPLOADS_MAX) return false;
+    entry.reuploads += 1;
+    for (const upload of this.files.of(entry).filter(({ record }) => fileIds.includes(record.stored?.fileId))) {
+      upload.discard();
+      upload.update({ stored: null });
+    }
+    return true;
   }
 
   // ---- sending ----------------------------------------------------------------------------------
@@ -348,10 +452,16 @@ export class Outbox {
     }
   }
 
+  // Also starts the uploads that are due.
   #next(channelId) {
     if (!this.#isLoaded || !this.#isIdentified) return undefined;
-    const next = this.entriesIn(channelId).find(({ state, isHeld }) => state === 'sending' && !isHeld);
-    return next && this.#find(next.clientMessageId);
+    for (const { state, isHeld, clientMessageId } of this.entriesIn(channelId)) {
+      if (state !== 'sending' || isHeld) continue;
+      const entry = this.#find(clientMessageId);
+      if (!this.#needsUpload(entry)) return entry;
+      this.#upload(entry);
+    }
+    return undefined;
   }
 
   async #flush(channelId) {
@@ -402,22 +512,33 @@ export class Outbox {
       this.#onChange();
       return true;
     }
-    const { channelId, authorId, kind, text, clientMessageId, targetSequence, files, inThread, alsoInChannel } = entry;
+    const uploads = this.files.of(entry);
+    if (uploads.length < uploadIdsOf(entry).length) { // another tab has sent or removed one
+      this.#fail(entry, { reason: 'FILE_LOST' });
+      this.#onChange();
+      return true;
+    }
+    const files = entry.uploads ? uploads.map(({ record }) => record.stored) : entry.files;
+    const { channelId, authorId, kind, text, undoes, targetSequence, inThread, alsoInChannel } = entry;
+    const clientMessageId = undoes ?? entry.clientMessageId;
     const about = targetSequence ? { kind, targetSequence, ...(inThread && { inThread, alsoInChannel }) } : {};
     if (files) about.fileIds = files.map(({ fileId }) => fileId);
     const message = { channelId, authorId: wellFormed(authorId), text: wellFormed(text), clientMessageId, ...about };
     entry.controller = new AbortController();
     const { signal } = entry.controller;
     try {
+      if (entry.uploads) await Promise.all(uploads.map((upload) => upload.cacheImage()));
       const content = !kind || kind === 'EDIT' ? await this.#address(entry, message.text) : {};
       const { sequence } = await this.#client.send({ ...message, ...content }, { signal });
       entry.controller = null;
-      this.#stored(entry, Number(sequence));
+      if (undoes) this.#takeBack(entry, Number(sequence));
+      else this.#stored(entry, Number(sequence));
       return true;
     } catch (error) {
       entry.controller = null;
       if (movedTo(error)) this.#onMoved(channelId, movedTo(error));
       if (!this.#entries.includes(entry) || entry.state !== 'sending' || entry.channelId !== channelId) return true;
+      if (error.reason === 'FILE_NOT_FOUND' && this.#uploadAgain(entry, about.fileIds)) return true;
       // The report of a change that is dropped does not replace that of one with the same error that needs a decision.
       const isRepeat = isMoot(entry, error) && this.#own.some((other) => other.kind && other.channelId === channelId && other.reason === error.reason);
       if (needsWriter(error) && !isRepeat) this.#onRefused(entry, error);
@@ -429,13 +550,21 @@ export class Outbox {
     }
   }
 
+  // Repeating the reaction has told its sequence, whichever tab sent it and whether or not a response came.
+  #takeBack(entry, sequence) {
+    if (!this.#entries.includes(entry)) return;
+    Object.assign(entry, { kind: 'DELETE', text: '', targetSequence: sequence, undoes: undefined });
+    this.#keep(entry, { isUpdate: entry.isKept });
+    this.#onChange();
+  }
+
   #stored(entry, sequence) {
     if (this.#memory.isOwn(entry)) this.#memory.addOwn(entry.channelId, [sequence]);
     const isAwaited = !entry.kind && entry.channelId === this.#channelId && !this.#isShown(entry.channelId, sequence);
     if (isAwaited && this.#entries.includes(entry)) {
       // It stays until the subscription delivers it, so that it does not flicker.
       entry.state = 'sent';
-      this.#store.remove(entry.clientMessageId).then(() => this.#keepAgain());
+      this.#unstore(entry);
     } else {
       this.#drop(entry);
     }

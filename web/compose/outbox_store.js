@@ -1,6 +1,8 @@
 // The messages that wait to be sent, in IndexedDB: they outlive the page, and the tabs of a browser
 // share them. Each is a row of its own, so the cost of adding one does not depend on the number that
 // wait. What a tab changes it tells the others once it is on the disk.
+// Unsent files are rows of the same store, so that earlier versions can still open the database, and erase them at
+// logout. Their bytes are ArrayBuffers: Safari refuses or loses Blobs.
 
 const DATABASE = 'raftogram';
 const ROWS = 'outbox';
@@ -8,15 +10,24 @@ const NEWS = 'raftogram.outbox'; // the BroadcastChannel
 const OLD_PREFIX = 'raftogram.outbox.'; // keys in localStorage, where earlier versions kept them
 const TEXTS = ['clientMessageId', 'channelId', 'authorId', 'text', 'clusterId', 'state', 'note'];
 const NUMBERS = ['order', 'createdMs', 'targetSequence'];
-const OPTIONAL = ['subject', 'kind', 'files', 'reason', 'inThread', 'alsoInChannel']; // not in rows of earlier versions
+const OPTIONAL = ['subject', 'kind', 'files', 'reason', 'inThread', 'alsoInChannel', 'uploads', 'undoes']; // not in rows of earlier versions
+const PIECE_BYTES = 4 * 1024 * 1024; // of a file in one transaction, which a message may have to wait for
+
+// Arrays sort after strings: messages, then files, then pieces.
+const fileKey = (id) => ['file', id];
+const piecesOf = (id) => IDBKeyRange.bound(['piece', id], ['piece', id, Infinity]);
+const withoutPieces = () => IDBKeyRange.upperBound(['piece']);
 
 const isWhole = (entry) => TEXTS.every((field) => typeof entry?.[field] === 'string') &&
   NUMBERS.every((field) => Number.isFinite(entry[field]));
 
 // A row with a kind, files or a thread has its text in `change`. A tab of an earlier version then ignores it, and does
-// not send it as a reply, or without its files.
-const toRow = ({ text, ...rest }) => (rest.kind || rest.files || rest.inThread ? { ...rest, change: text } : { ...rest, text });
-const fromRow = ({ change, ...rest } = {}) => ({ text: change, ...rest });
+// not send it as a reply, or without its files. `caption` hides a row from 0.2.0 in the same way.
+function toRow({ text, ...rest }) {
+  if (rest.uploads || rest.undoes) return { ...rest, caption: text };
+  return rest.kind || rest.files || rest.inThread ? { ...rest, change: text } : { ...rest, text };
+}
+const fromRow = ({ change, caption, ...rest } = {}) => ({ text: caption ?? change, ...rest });
 
 function parse(text) {
   try {
@@ -44,27 +55,36 @@ function open(onClosed) {
 }
 
 export class OutboxStore {
+  static isErased = false; // no file is stored again until the page has reloaded
   #database = null; // the promise of one
   #news = 'BroadcastChannel' in globalThis ? new BroadcastChannel(NEWS) : null;
   #onCleared;
 
-  // Of other tabs: onPut(entry), onRemove(clientMessageId). onCleared(): nothing is kept any more.
-  constructor({ onPut, onRemove, onCleared }) {
+  // Of other tabs: onPut(entry), onRemove(clientMessageId, fileIds), onFile(record, changes).
+  // onCleared(): nothing is kept any more.
+  constructor({ onPut, onRemove, onFile, onCleared }) {
     this.#onCleared = onCleared;
     if (!this.#news) return;
     this.#news.onmessage = ({ data }) => {
-      if (data.removed) onRemove(data.removed);
+      if ('removed' in data) onRemove(data.removed, data.fileIds ?? []);
+      else if (data.file) onFile(data.file, data.changes);
       else if (isWhole(fromRow(data.put))) onPut(fromRow(data.put));
     };
   }
 
   // Removes the entries of one subject, or all.
   static async erase(subject) {
+    OutboxStore.isErased = true;
     try {
       const database = await open(() => {});
       const transaction = database.transaction(ROWS, 'readwrite', { durability: 'strict' });
-      transaction.objectStore(ROWS).openCursor().onsuccess = ({ target: { result: cursor } }) => {
-        if (cursor && (!subject || cursor.value.subject === subject)) cursor.delete();
+      const rows = transaction.objectStore(ROWS);
+      if (!subject) rows.clear();
+      rows.openCursor(withoutPieces()).onsuccess = ({ target: { result: cursor } }) => {
+        if (cursor && cursor.value.subject === subject) {
+          if (cursor.value.file) rows.delete(piecesOf(cursor.value.file.id));
+          cursor.delete();
+        }
         cursor?.continue();
       };
       await new Promise((done) => { transaction.oncomplete = transaction.onabort = done; });
@@ -74,14 +94,11 @@ export class OutboxStore {
     }
   }
 
-  // Resolves to all entries; none where storage is forbidden.
+  // Resolves to all entries and the records of all files; none where storage is forbidden.
   async load() {
     await this.#moveOld().catch(() => {});
-    try {
-      return (await this.#run('readonly', (rows) => rows.getAll())).map(fromRow).filter(isWhole);
-    } catch {
-      return [];
-    }
+    const all = await this.#run('readonly', (rows) => rows.getAll(withoutPieces())).catch(() => []);
+    return { entries: all.map(fromRow).filter(isWhole), files: all.flatMap(({ file }) => file ?? []) };
   }
 
   // Resolves to whether it is kept; not when the storage is full or forbidden. An earlier state of the
@@ -89,7 +106,7 @@ export class OutboxStore {
   async put(entry, { isUpdate = false } = {}) {
     const row = toRow(Object.fromEntries([...TEXTS, ...NUMBERS, ...OPTIONAL].map((field) => [field, entry[field]])));
     try {
-      const found = isUpdate ? await this.#update(row) : await this.#run('readwrite', (rows) => rows.put(row));
+      const found = isUpdate ? await this.#ifPresent(row.clientMessageId, (rows) => rows.put(row)) : await this.#run('readwrite', (rows) => rows.put(row));
       if (!found) return false;
     } catch {
       return false;
@@ -98,19 +115,58 @@ export class OutboxStore {
     return true;
   }
 
-  async remove(clientMessageId) {
+  // Removes a message, unless its id is empty, and files, all at once.
+  async remove(clientMessageId, fileIds = /** @type {string[]} */ ([])) {
     try {
-      await this.#run('readwrite', (rows) => rows.delete(clientMessageId));
+      await this.#run('readwrite', (rows) => {
+        for (const key of fileIds.flatMap((id) => [fileKey(id), piecesOf(id)])) rows.delete(key);
+        return rows.delete(clientMessageId);
+      });
     } catch {
       // forbidden: it was never there
     }
-    this.#news?.postMessage({ removed: clientMessageId });
+    this.#news?.postMessage({ removed: clientMessageId, fileIds });
   }
 
-  #update(row) {
+  // Resolves to whether the record is kept.
+  async putFile(file) {
+    if (OutboxStore.isErased) return false;
+    return this.#run('readwrite', (rows) => rows.put({ clientMessageId: fileKey(file.id), subject: file.subject, file })).then(() => true, () => false);
+  }
+
+  async updateFile(id, changes) {
+    const row = await this.#ifPresent(fileKey(id), (rows, found) => {
+      Object.assign(found.file, changes);
+      rows.put({ ...found, subject: found.file.subject });
+    }).catch(() => undefined);
+    if (row) this.#news?.postMessage({ file: row.file, changes });
+  }
+
+  // Resolves to whether all are kept. No piece is written once the file's record is gone.
+  async putBytes({ id, subject }, blob) {
+    try {
+      for (let at = 0; at < blob.size; at += PIECE_BYTES) {
+        const bytes = await blob.slice(at, at + PIECE_BYTES).arrayBuffer();
+        if (!await this.#ifPresent(fileKey(id), (rows) => rows.put({ clientMessageId: ['piece', id, at], subject, bytes }))) return false;
+      }
+      return true;
+    } catch {
+      await this.#run('readwrite', (rows) => rows.delete(piecesOf(id))).catch(() => {});
+      return false;
+    }
+  }
+
+  // Resolves to a Blob, or null. Safari may have lost the connection while the app was in the background.
+  bytesOf(id) {
+    const read = () => this.#run('readonly', (rows) => rows.getAll(piecesOf(id)));
+    return read().catch(read).then((pieces) => new Blob(pieces.map(({ bytes }) => bytes)), () => null);
+  }
+
+  // Resolves to the row, if it is there.
+  #ifPresent(key, write) {
     return this.#run('readwrite', (rows) => {
-      const request = rows.openCursor(row.clientMessageId);
-      request.onsuccess = () => { request.result?.update(row); };
+      const request = rows.get(key);
+      request.onsuccess = () => { if (request.result) write(rows, request.result); };
       return request;
     }, { isLast: false });
   }

@@ -1,9 +1,15 @@
 // Shows the messages of the open channel that are being sent, below the stored ones. An edit, a deletion or a
-// reaction is shown only while it waits or has failed.
+// reaction is shown there only if it has failed. While it waits, it is shown on its message.
 import { attachmentsElement } from '../files/attachments.js';
-import { byId } from '../lib/dom.js';
+import { byId, make, perFrame } from '../lib/dom.js';
+import { explainFileError } from '../files/file_words.js';
 import { outboxElement, showStatus, showTarget } from '../messages/message_view.js';
 import { UNSENDABLE } from './outbox.js';
+import { pending } from '../messages/pending_changes.js';
+import { copiesOf } from './unsent_files.js';
+import { UploadRow } from '../files/upload_row.js';
+
+const PENDING_MS = 1000; // a change that is stored sooner is never shown as pending
 
 const OUTAGES = { lost: 'Waiting for a connection…', quorum: 'Waiting for the servers… Too few are running right now.' };
 
@@ -12,11 +18,11 @@ const FINAL = ['FILE_NOT_FOUND', 'TARGET_NOT_FOUND'];
 
 const hasText = ({ kind, text }) => text !== '' && kind !== 'REACTION';
 
-function elementOf(entry) {
+function elementOf(entry, uploadRows) {
   const element = outboxElement(entry);
-  if (!entry.files) return element;
-  if (entry.text === '') element.querySelector('.text')?.remove();
-  element.querySelector('.message-status').before(attachmentsElement(entry.files));
+  const status = element.querySelector('.message-status');
+  if (entry.files) status.before(attachmentsElement(entry.files));
+  if (entry.uploads) status.before(make('ul', { class: 'uploads', 'aria-label': 'Files' }, ...uploadRows.map((row) => row.element)));
   return element;
 }
 
@@ -26,8 +32,11 @@ export class OutboxView {
   #timeline;
   #composer;
   #list = byId('outbox');
-  #rows = new Map(); // clientMessageId -> {element, entry, status}
+  #rows = new Map(); // clientMessageId -> {element, entry, status, uploadRows}
   #channelId = null;
+  #pendingKey = '';
+  #pendingTimer = 0;
+  #redraw = perFrame(() => this.#timeline.redraw());
 
   constructor({ outbox, clusterState, timeline, composer }) {
     this.#outbox = outbox;
@@ -44,11 +53,13 @@ export class OutboxView {
 
   // Changes only what differs, so that a button keeps the focus.
   render() {
-    const entries = this.#channelId === null ? [] : this.#outbox.entriesIn(this.#channelId)
-      .filter((entry) => !entry.kind || this.#statusOf(entry).verbs.length > 0);
+    const all = this.#channelId === null ? [] : this.#outbox.entriesIn(this.#channelId);
+    const entries = all.filter(({ kind, state }) => !kind || state === 'failed');
+    this.#showPending(all.filter(({ kind, state }) => kind && state === 'sending'));
     const ids = new Set(entries.map(({ clientMessageId }) => clientMessageId));
-    for (const [id, { element }] of this.#rows) {
+    for (const [id, { element, uploadRows }] of this.#rows) {
       if (ids.has(id)) continue;
+      for (const row of uploadRows) row.close();
       element.remove();
       this.#rows.delete(id);
     }
@@ -57,6 +68,19 @@ export class OutboxView {
       if (this.#list.children[i] !== element) this.#list.insertBefore(element, this.#list.children[i] ?? null);
     });
     this.#showTargets();
+  }
+
+  #showPending(entries) {
+    pending.changes = entries.map((entry) => {
+      const { note, verbs } = this.#statusOf(entry);
+      const isNew = verbs.length === 0 && Math.abs(Date.now() - entry.createdMs) < PENDING_MS;
+      return { ...entry, note: isNew ? '' : note, discard: () => this.#act('Discard', entry) };
+    });
+    clearTimeout(this.#pendingTimer);
+    if (pending.changes.some(({ note }) => !note)) this.#pendingTimer = setTimeout(() => this.render(), PENDING_MS / 4);
+    const key = pending.changes.filter(({ note }) => note).map(({ clientMessageId, kind, note }) => clientMessageId + kind + note).join();
+    if (key !== this.#pendingKey) this.#redraw();
+    this.#pendingKey = key;
   }
 
   // In another cluster, the same sequence is another message.
@@ -70,7 +94,10 @@ export class OutboxView {
 
   #rowOf(entry) {
     const id = entry.clientMessageId;
-    if (!this.#rows.has(id)) this.#rows.set(id, { element: elementOf(entry), status: '' });
+    if (!this.#rows.has(id)) {
+      const uploadRows = this.#outbox.files.of(entry).map((upload) => new UploadRow(upload));
+      this.#rows.set(id, { element: elementOf(entry, uploadRows), status: '', uploadRows });
+    }
     const row = this.#rows.get(id);
     row.entry = entry;
     const { note, verbs } = this.#statusOf(entry);
@@ -85,6 +112,10 @@ export class OutboxView {
   #statusOf(entry) {
     const { state, note, reason, isHeld, canRetry, problem } = entry;
     if (state === 'sent') return { note: 'Sent', verbs: [] };
+    if (state === 'failed' && entry.uploads) {
+      const retry = { LOCATION_KEPT: ['Upload anyway'], TARGET_NOT_FOUND: [], FILE_UNREADABLE: [] }[reason] ?? ['Retry'];
+      return { note: `${note}.`, verbs: [...retry, 'Edit', 'Discard'] };
+    }
     if (state === 'failed') {
       const canEdit = hasText(entry) && UNSENDABLE.includes(reason);
       return { note: `${note}.`, verbs: [canRetry && !FINAL.includes(reason) && 'Retry', canEdit && 'Edit', 'Discard'].filter(Boolean) };
@@ -94,17 +125,22 @@ export class OutboxView {
     if (isHeld) waiting = 'Waiting for the message before it';
     else if (outage) waiting = outage;
     else if (problem) waiting = `Trying again: ${problem}…`;
+    if (entry.uploads) {
+      const setback = !waiting && this.#outbox.files.of(entry).find((upload) => upload.problem)?.problem;
+      if (setback) return { note: `Trying again: ${explainFileError(setback)}…`, verbs: ['Try now', 'Cancel'] };
+      return { note: waiting || 'Sending…', verbs: ['Cancel'] };
+    }
     return waiting ? { note: waiting, verbs: ['Discard'] } : { note: 'Sending…', verbs: [] };
   }
 
   #act(verb, entry) {
     this.#composer.focus(); // the button disappears
-    if (verb === 'Retry') {
+    if (['Retry', 'Try now', 'Upload anyway'].includes(verb)) {
       this.#outbox.retry(entry.clientMessageId);
       return;
     }
     if (verb === 'Edit') this.#composer.rewrite(entry);
-    else if (hasText(entry)) this.#composer.offerRewrite(entry);
-    this.#outbox.discard(entry.clientMessageId);
+    else if (hasText(entry) || entry.uploads) this.#composer.offerRewrite(entry, copiesOf(this.#outbox.files.of(entry)));
+    this.#outbox.discard(entry.clientMessageId, { keepsFiles: verb === 'Edit' });
   }
 }

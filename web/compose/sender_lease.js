@@ -2,7 +2,7 @@
 // channel and renews it while it sends. Another tab takes it over after it was returned, or not
 // renewed for LEASE_MS. This only saves work: two tabs that send one message at once use the same
 // client message id, so it is stored once. (Web Locks would do, but over plain http they exist on
-// localhost only.)
+// localhost only.) An unsent file has a lease too, under its id.
 
 const PREFIX = 'raftogram.sender.';
 const RENEW_MS = 1500;
@@ -39,6 +39,13 @@ export class SenderLease {
     if (this.#held.size > 0) return;
     clearInterval(this.#timer);
     this.#timer = null;
+  }
+
+  // Also removes the lease of a tab that has crashed.
+  forget(id) {
+    this.release(id);
+    this.#seen.delete(id);
+    this.#write(id, null);
   }
 
   // Measured by the clock of this tab: a lease is stale after it was seen unchanged for so long.

@@ -12,6 +12,9 @@ import { onDemand } from '../lib/on_demand.js';
 let client;
 const images = new ImageCache((fileId, signal) => client.download(fileId, { signal }));
 
+/** @type {ImageCache['put']} */
+export const keepOwnImage = (fileId, blob) => images.put(fileId, blob);
+
 const withViewer = onDemand(() => import('./image_viewer.js'), { sheet: new URL('./image_viewer.css', import.meta.url) });
 /** @type {typeof import('./image_viewer.js') | null} once it has been used */
 let viewer = null;

@@ -50,6 +50,7 @@ export function explainFileError(error) {
     case 'CORRUPT': return 'the stored file is damaged or missing, and an admin has to restore it';
     case 'FILE_NOT_FOUND': return 'the file was deleted or has expired';
     case 'FILE_UNREADABLE': return 'it is a folder, or has changed since you chose it';
+    case 'FILE_LOST': return 'this browser could not keep the file. Attach it again';
     case 'LOCATION_KEPT': return 'this photo may tell where it was taken, and that could not be removed';
     case 'TIMEOUT': case 'CONNECTION_LOST': case 'UPLOAD_STALLED': return 'the connection was lost';
     default: return explain(error);

@@ -11,6 +11,8 @@ const PREVIEW_BYTES_MAX = 10 * 1024 * 1024; // a larger image is loaded only on 
 const PIXELS_MAX = 64e6; // a small file can take gigabytes when it is decoded
 const UNUSED_BYTES_MAX = 32 * 1024 * 1024;
 const UNUSED_IMAGES_MAX = 100;
+const OWN_BYTES_MAX = 128 * 1024 * 1024;
+const OWN_IMAGES_MAX = 100;
 const TRIM_PAUSE_MS = 300; // a message that is drawn again keeps its download
 
 /** @param {{contentType: string}} file */
@@ -45,6 +47,8 @@ export class ImageCache {
   #queue = new TaskQueue(3);
   /** @type {Map<string, Entry>} by file id, the least recently used first */
   #entries = new Map();
+  /** @type {Map<string, Blob>} what the user has uploaded, the oldest first */
+  #own = new Map();
   #trimTimer = 0;
 
   /** @param {(fileId: string, signal: AbortSignal) => Promise<Blob>} download */
@@ -72,8 +76,28 @@ export class ImageCache {
     return { loaded: entry.loaded, release };
   }
 
+  /**
+   * Takes the bytes of an image that the user has uploaded, which is then not downloaded.
+   * @param {string} fileId
+   * @param {Blob} blob
+   */
+  put(fileId, blob) {
+    this.#own.set(fileId, blob);
+    let bytes = 0;
+    for (const [i, [id, { size }]] of [...this.#own].reverse().entries()) {
+      bytes += size;
+      if (bytes > OWN_BYTES_MAX || i >= OWN_IMAGES_MAX) this.#own.delete(id);
+    }
+  }
+
   /** @param {(fileId: string) => boolean} isMeant */
   drop(isMeant) {
+    for (const fileId of this.#own.keys()) if (isMeant(fileId)) this.#own.delete(fileId);
+    this.#evict(isMeant);
+  }
+
+  /** @param {(fileId: string) => boolean} isMeant */
+  #evict(isMeant) {
     for (const [fileId, entry] of this.#entries) {
       if (!isMeant(fileId)) continue;
       entry.controller.abort();
@@ -87,7 +111,7 @@ export class ImageCache {
     const controller = new AbortController();
     const { signal } = controller;
     const loaded = this.#queue.run(signal, async () => {
-      const url = await imageUrl(await this.#download(fileId, signal), contentType);
+      const url = await imageUrl(this.#own.get(fileId) ?? await this.#download(fileId, signal), contentType);
       if (signal.aborted) URL.revokeObjectURL(url);
       signal.throwIfAborted();
       entry.url = url;
@@ -109,6 +133,6 @@ export class ImageCache {
       bytes += entry.bytes;
       kept.add(fileId);
     }
-    this.drop((fileId) => !kept.has(fileId) && this.#entries.get(fileId)?.users === 0);
+    this.#evict((fileId) => !kept.has(fileId) && this.#entries.get(fileId)?.users === 0);
   }
 }

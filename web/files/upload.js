@@ -1,19 +1,56 @@
-// One file on its way to the cluster, and its row in the tray.
-import { icon, make, setText } from '../lib/dom.js';
-import { explainFileError, fileNameElement, plainName } from './file_words.js';
-import { byteCount } from '../lib/format.js';
-import { imageUrl, isPreviewed } from './image_cache.js';
-import { playerOf } from './media_types.js';
+// One file on its way to the cluster: its copy in the browser, and its upload, which is repeated until a node takes or
+// refuses it. Each tab has an Upload of the same record, and the one with the lease does the work.
+import { Status, isPassing } from '../raftogram.js';
+import { keepOwnImage } from './attachments.js';
+import { isImage } from './image_cache.js';
 import { withoutLocation } from './photo_location.js';
 import { TaskQueue } from '../lib/task_queue.js';
 import { cut } from '../lib/text.js';
 
+/**
+ * @typedef {object} FileRecord
+ * @property {string} id
+ * @property {string} name
+ * @property {string} contentType
+ * @property {number} size
+ * @property {string} subject
+ * @property {string} authorId the chosen name, where nobody logs in
+ * @property {string} clusterId in which `thread` is valid
+ * @property {string} channelId
+ * @property {number} thread
+ * @property {number} order
+ * @property {'removed' | 'kept' | 'allowed'} [location] of a photo; with 'kept' it waits for the user's consent
+ * @property {boolean} [isKept] the browser has stored all its bytes
+ * @property {{fileId: string, channelId: string, atMs: number} | null} [stored] on the cluster
+ */
+/**
+ * @typedef {object} Context
+ * @property {import('../raftogram.js').Client} client
+ * @property {import('../compose/outbox_store.js').OutboxStore} store
+ * @property {import('../compose/sender_lease.js').SenderLease} lease
+ * @property {(upload: Upload) => boolean} fits whether the browser may store it too
+ * @property {<Result>(channelId: string, signal: AbortSignal, task: () => Promise<Result>) => Promise<Result>} enqueue
+ * @property {() => void} onWaiting an attempt has failed
+ * @property {(upload: Upload) => void} onChange not for progress
+ */
+
 const NAME_BYTES_MAX = 255;
 const EXTENSION_BYTES_MAX = 17;
-const KEPT_MS = 55 * 60 * 1000; // the nodes drop an upload that is not attached within an hour
-const FINAL = ['FILE_TOO_LARGE', 'FILE_UNREADABLE'];
+const FILE_BYTES_MAX = 256 * 1024 * 1024; // no node accepts more
+const UNATTACHED_MS = 60 * 60 * 1000; // after which the nodes drop an upload
+const LEASE_POLL_MS = 500;
+const PAUSES_MS = [250, 500, 1000, 2000, 5000, 15000];
+// After attempts that sent every byte and got no response. Each may have left a copy, which takes quota for an hour.
+const UNANSWERED_PAUSES_MS = [250, 2000, 15000, 60000, 240000, 900000];
 
-const queue = new TaskQueue(2);
+const copies = new TaskQueue(2); // each holds a whole file in memory
+
+/** @type {(reason: string) => Error} */
+const failure = (reason) => Object.assign(new Error(reason), { reason });
+
+/** @param {any} error */
+const isRefusal = (error) => ['FILE_QUOTA', 'DISK_FULL'].includes(error.reason) ||
+  !(isPassing(error) || error.reason === 'CLOSED' || error.code === Status.UNAUTHENTICATED);
 
 /**
  * A name that the nodes accept, with the same extension.
@@ -25,121 +62,213 @@ function validName(name) {
   return (isLong ? cut(stem, { bytesMax: NAME_BYTES_MAX - EXTENSION_BYTES_MAX }) : stem) + (extension ?? '') || 'file';
 }
 
-export class Upload {
-  /** @type {import('../raftogram.js').StoredFile | null} */
-  stored = null;
-  hasFailed = false;
-  #client;
-  #file;
-  #name;
-  #onChange;
-  #closing = new AbortController();
-  #expiry = 0;
-  #previewUrl = '';
-  #mayKeepLocation = false; // the user has been told
-  #picture = make('span', { class: 'file-icon' }, icon('file'));
-  #state = make('span', { class: 'file-facts' });
-  #progress = make('progress', { max: '1', value: '0' });
-  #retry = make('button', { type: 'button', class: 'text-button' });
-  #remove = make('button', { type: 'button', class: 'icon-button' }, icon('close'));
+/** Its event `change` also reports progress. */
+export class Upload extends EventTarget {
+  /** @type {any} why it was refused */
+  error = null;
+  /** @type {any} why the last attempt failed, until the next one gets on */
+  problem = null;
+  /** @type {number | null} of the attempt that is under way */
+  sentBytes = null;
+  isCopying = false;
+  #context;
+  /** @type {Promise<Blob> | null} in the tab where it was attached */
+  #data = null;
+  /** @type {{controller: AbortController, done: Promise<void>} | null} */
+  #job = null;
+  #isClosed = false;
+  #wake = () => {};
 
   /**
-   * @param {object} options
-   * @param {import('../raftogram.js').Client} options.client
-   * @param {string} options.channelId
-   * @param {number} options.thread
-   * @param {File} options.file
-   * @param {(news: string) => void} options.onChange `news` is for screen readers
-   * @param {() => void} options.onRemove
+   * @param {FileRecord} record
+   * @param {Context} context
    */
-  constructor({ client, channelId, thread, file, onChange, onRemove }) {
-    this.channelId = channelId;
-    this.thread = thread;
-    this.#client = client;
-    this.#file = file;
-    this.#name = plainName(file.name);
-    this.#onChange = onChange;
-    /** @type {HTMLElement} */
-    this.element = make('li', { class: 'upload' }, this.#picture,
-      make('span', { class: 'file-text' }, fileNameElement(file.name), this.#state, this.#progress), this.#retry, this.#remove);
-    this.#progress.setAttribute('aria-label', `Upload of ${this.#name}`);
-    this.#remove.addEventListener('click', onRemove);
-    this.#retry.addEventListener('click', () => {
-      this.#remove.focus();
-      this.#start();
-      onChange('');
+  constructor(record, context) {
+    super();
+    this.record = record;
+    this.#context = context;
+  }
+
+  get isUploading() { return this.#job !== null; }
+
+  get isOnlyHere() { return this.#data !== null && !this.record.isKept && !this.#isClosed; }
+
+  get isMissing() { return !this.#data && !this.record.isKept; }
+
+  get hasFailed() { return this.error !== null || this.record.location === 'kept' || (this.isMissing && !this.record.stored && !this.#job); }
+
+  /** Whether it counts among the user's unattached uploads. */
+  get takesSlot() { return this.isUploading || Date.now() - (this.record.stored?.atMs ?? 0) < UNATTACHED_MS; }
+
+  /**
+   * Copies the bytes: a phone may delete a picked file at any time.
+   * @param {Blob} file
+   */
+  take(file) {
+    this.#data = copies.run(new AbortController().signal, async () => {
+      const data = await withoutLocation(file).catch((error) => {
+        if (error.reason !== 'LOCATION_KEPT') throw error;
+        this.update({ location: 'kept' });
+        return file;
+      });
+      if (data !== file) this.update({ location: 'removed', size: data.size });
+      if (data.size > FILE_BYTES_MAX) return data;
+      return new Blob([await data.arrayBuffer().catch(() => { throw failure('FILE_UNREADABLE'); })]);
     });
-    this.#start();
-    if (isPreviewed({ contentType: file.type, size: file.size })) this.#preview();
+    this.#data.catch((error) => { this.error = error; });
+    return this.keep();
+  }
+
+  /** Stores the record first, so that at least the name is left if the page ends meanwhile. */
+  async keep() {
+    if (!this.#data || this.isCopying) return;
+    const { store, lease, fits } = this.#context;
+    this.isCopying = true;
+    this.record.isKept = false;
+    lease.take(this.record.id);
+    const [hasRow, data] = await Promise.all([store.putFile({ ...this.record }), this.#data.catch(() => null)]);
+    if (hasRow && data && fits(this) && await store.putBytes(this.record, data)) await this.update({ isKept: true });
+    this.isCopying = false;
+    this.#changed();
+  }
+
+  /**
+   * The read begins at once, so the file may be removed right after the call.
+   * @returns {Promise<Blob>}
+   */
+  async data() {
+    const data = await (this.#data ?? (this.record.isKept ? this.#context.store.bytesOf(this.record.id) : null));
+    if (data?.size !== this.record.size) throw failure('FILE_LOST');
+    return data;
+  }
+
+  /** @param {Partial<FileRecord>} changes */
+  update(changes) {
+    const written = this.#context.store.updateFile(this.record.id, changes);
+    this.updated(changes);
+    return written;
+  }
+
+  /** @param {Partial<FileRecord>} changes of this tab or another */
+  updated(changes) {
+    Object.assign(this.record, changes);
+    if (changes.stored) {
+      this.error = null;
+      this.cacheImage();
+      this.#wake();
+    }
+    this.#changed();
+  }
+
+  async cacheImage() {
+    const { stored } = this.record;
+    if (stored && isImage(this.record)) await this.data().then((data) => keepOwnImage(stored.fileId, data), () => {});
+  }
+
+  /** Resolves once it is stored, refused or stopped. */
+  start() {
+    if (this.#job || this.record.stored || this.#isClosed) return this.#job?.done;
+    const controller = new AbortController();
+    const { signal } = controller;
+    const done = this.#repeat(signal).catch((error) => { if (!signal.aborted) this.error = error; })
+      .then(() => { if (!signal.aborted) this.stop(); });
+    this.#job = { controller, done };
+    this.error = null;
+    this.#changed();
+    return done;
+  }
+
+  stop() {
+    if (!this.#job) return;
+    this.#job.controller.abort();
+    this.#job = null;
+    this.sentBytes = null;
+    this.problem = null;
+    this.#wake();
+    this.#changed();
+  }
+
+  /** Ends the pause between two attempts. */
+  wake() { this.#wake(); }
+
+  allowLocation() { if (this.record.location === 'kept') this.update({ location: 'allowed' }); }
+
+  /** Frees its quota. A file that a message has attached stays. */
+  discard(stored = this.record.stored) {
+    if (stored) this.#context.client.call('DiscardUpload', { channelId: stored.channelId, fileId: stored.fileId }, { retry: true }).catch(() => {});
   }
 
   close() {
-    this.#closing.abort();
-    clearTimeout(this.#expiry);
-    URL.revokeObjectURL(this.#previewUrl);
+    this.#isClosed = true;
+    this.stop();
+    this.#context.lease.forget(this.record.id);
   }
 
-  // Otherwise the file would count among the user's unattached uploads for an hour.
-  discard() {
-    if (this.stored) this.#client.call('DiscardUpload', { channelId: this.channelId, fileId: this.stored.fileId }).catch(() => {});
-  }
-
-  async #preview() {
-    this.#previewUrl = await imageUrl(this.#file, this.#file.type).catch(() => '');
-    if (this.#closing.signal.aborted) URL.revokeObjectURL(this.#previewUrl);
-    else if (this.#previewUrl) this.#picture.replaceChildren(make('img', { src: this.#previewUrl, alt: '' }));
-  }
-
-  async #start() {
-    const { signal } = this.#closing;
-    let size = byteCount(this.#file.size);
-    let note = playerOf({ contentType: this.#file.type }) === 'video' ? ', may show where it was filmed' : '';
-    this.#progress.value = 0;
-    this.#show('uploading', `${size}, waiting`);
-    /** @param {{loaded: number, total: number}} progress */
-    const onProgress = ({ loaded, total }) => {
-      this.#progress.value = loaded / (total || 1);
-      setText(this.#state, loaded < total ? `${byteCount(loaded)} of ${size}` : `${size}, finishing`);
-    };
-    try {
-      this.stored = await queue.run(signal, async () => {
-        const data = this.#mayKeepLocation ? this.#file : await withoutLocation(this.#file);
-        size = byteCount(data.size);
-        if (data !== this.#file) note = ', location and camera details removed';
-        return this.#client.upload({ channelId: this.channelId, name: validName(this.#file.name), data }, { signal, onProgress });
-      });
-    } catch (error) {
-      if (!signal.aborted) this.#fail(error);
-      return;
+  /** @param {AbortSignal} signal */
+  async #repeat(signal) {
+    const { lease, enqueue, onWaiting } = this.#context;
+    const failures = { all: 0, unanswered: 0 };
+    await this.#data;
+    while (!signal.aborted && !this.record.stored) {
+      if (!lease.take(this.record.id)) {
+        await this.#pause(LEASE_POLL_MS);
+        continue;
+      }
+      const { channelId } = this.record;
+      const error = await enqueue(channelId, signal, () => this.#attempt(channelId, signal)).catch((problem) => problem);
+      if (!error || signal.aborted || channelId !== this.record.channelId) continue;
+      if (isRefusal(error)) throw error;
+      const isUnanswered = this.sentBytes === this.record.size && ['CONNECTION_LOST', 'TIMEOUT', ''].includes(error.reason ?? '');
+      const [pauses, count] = isUnanswered ? [UNANSWERED_PAUSES_MS, failures.unanswered++] : [PAUSES_MS, failures.all++];
+      this.sentBytes = null;
+      this.problem = error;
+      onWaiting();
+      this.#changed();
+      await this.#pause(pauses[Math.min(count, pauses.length - 1)]);
     }
-    if (signal.aborted) return;
-    this.#expiry = setTimeout(() => this.#fail({ reason: 'FILE_NOT_FOUND' }), KEPT_MS);
-    this.#show('stored', size + note);
-    this.#onChange(`${this.#name} is uploaded.`);
-  }
-
-  /** @param {any} error */
-  #fail(error) {
-    this.stored = null;
-    this.#show('failed', `Not uploaded: ${explainFileError(error)}.`);
-    this.#mayKeepLocation ||= error.reason === 'LOCATION_KEPT';
-    this.#retry.hidden = FINAL.includes(error.reason);
-    setText(this.#retry, this.#mayKeepLocation ? 'Upload anyway' : 'Retry');
-    this.#retry.setAttribute('aria-label', `${this.#retry.textContent} ${this.#name}`);
-    this.#onChange(`${this.#name}. ${this.#state.textContent}`);
   }
 
   /**
-   * @param {'uploading' | 'stored' | 'failed'} state
-   * @param {string} words
+   * @param {string} channelId
+   * @param {AbortSignal} signal
    */
-  #show(state, words) {
-    this.hasFailed = state === 'failed';
-    this.element.dataset.state = state;
-    this.#progress.hidden = state !== 'uploading';
-    this.#retry.hidden = state !== 'failed';
-    this.#remove.title = state === 'uploading' ? 'Cancel' : 'Remove';
-    this.#remove.setAttribute('aria-label', `${this.#remove.title} ${this.#name}`);
-    setText(this.#state, words);
+  async #attempt(channelId, signal) {
+    const { client } = this.#context;
+    const { name, contentType, location } = this.record;
+    if (location === 'kept') throw failure('LOCATION_KEPT');
+    if (client.state !== 'open') throw Object.assign(failure('NOT_CONNECTED'), { code: Status.UNAVAILABLE });
+    const data = await this.data();
+    /** @param {{loaded: number}} progress */
+    const onProgress = ({ loaded }) => {
+      this.sentBytes = loaded;
+      if (this.problem) {
+        this.problem = null;
+        this.#context.onChange(this);
+      }
+      this.dispatchEvent(new Event('change'));
+    };
+    // The timeout leaves the client no time for repetitions of its own. It does not limit an attempt.
+    const { fileId } = await client.upload({ channelId, name: validName(name), contentType, data }, { signal, onProgress, timeoutMs: 1 });
+    const stored = { fileId, channelId, atMs: Date.now() };
+    if (this.record.stored || this.#isClosed) this.discard(stored); // another tab took over while this one was suspended
+    else await Promise.race([this.update({ stored }), this.#pause(LEASE_POLL_MS)]); // other tabs learn it before the lease is free
+  }
+
+  /**
+   * @param {number} pauseMs
+   * @returns {Promise<void>}
+   */
+  #pause(pauseMs) {
+    return new Promise((done) => {
+      this.#wake = done;
+      setTimeout(done, pauseMs);
+    });
+  }
+
+  #changed() {
+    if (this.#isClosed) return;
+    if (!this.#job && !this.isOnlyHere && !this.isCopying) this.#context.lease.release(this.record.id);
+    this.dispatchEvent(new Event('change'));
+    this.#context.onChange(this);
   }
 }

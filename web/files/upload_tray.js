@@ -1,24 +1,18 @@
-// The files of the messages that are being written. They come by button, paste or drop, are uploaded at once, and stay
-// with the draft of their channel or thread.
+// The files of the draft that is in the message box. They come by button, paste or drop.
 import { icon, make, setText } from '../lib/dom.js';
 import { plainName } from './file_words.js';
 import { plural } from '../lib/format.js';
-import { onDemand } from '../lib/on_demand.js';
+import { UploadRow } from './upload_row.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('./upload.js').Upload} Upload */
 /** @typedef {{channelId: string, thread: number}} Place of a draft; `thread` is 0 in the channel itself */
 
-const withUpload = onDemand(() => import('./upload.js'));
-
 const MESSAGE_FILES_MAX = 10;
-const UNSENT_FILES_MAX = 20; // in all channels; the nodes keep no more of one user
+const HAS_FAILED = 'A file was not uploaded. Retry or remove it, then send again.';
 
 /** @param {DragEvent} event */
 const hasFiles = ({ dataTransfer }) => dataTransfer?.types.includes('Files') ?? false;
-
-/** @param {Event} event */
-const askBeforeLeaving = (event) => event.preventDefault();
 
 /** @type {(a: Place, b: Place | null) => boolean} */
 const isSamePlace = (a, b) => a.channelId === b?.channelId && a.thread === b.thread;
@@ -26,14 +20,12 @@ const isSamePlace = (a, b) => a.channelId === b?.channelId && a.thread === b.thr
 export class UploadTray {
   #client;
   #field;
-  #onChange;
-  /** @type {Upload[]} of all channels */
-  #uploads = [];
+  #files;
+  /** @type {Map<Upload, UploadRow>} */
+  #rows = new Map();
   /** @type {Place | null} */
   #place = null;
-  #isAllowed = true;
-  /** @type {Set<Place & {count: number}>} files that wait for upload.js; no message is sent without them */
-  #waiting = new Set();
+  #isEditing = false;
   #input = make('input', { type: 'file', id: 'attach-input', multiple: '', hidden: '' });
   #list = make('ul', { class: 'uploads', 'aria-label': 'Files of this message' });
   #note = make('p', { class: 'upload-note', id: 'upload-note' });
@@ -46,11 +38,11 @@ export class UploadTray {
   /** @type {HTMLElement} */
   element = make('div', { class: 'upload-tray', id: 'upload-tray', hidden: '' }, this.#list, this.#note);
 
-  /** @param {{client: Client, field: HTMLElement, onChange: () => void}} options files are pasted into `field` */
-  constructor({ client, field, onChange }) {
+  /** @param {{client: Client, files: import('../compose/unsent_files.js').UnsentFiles, field: HTMLElement}} options files are pasted into `field` */
+  constructor({ client, files, field }) {
     this.#client = client;
     this.#field = field;
-    this.#onChange = onChange;
+    this.#files = files;
     document.body.append(this.#input, this.#dropZone);
     field.after(this.#announcer);
     this.button.addEventListener('click', () => {
@@ -66,102 +58,64 @@ export class UploadTray {
     this.#acceptDrops();
   }
 
-  get #shown() { return this.#uploads.filter((upload) => isSamePlace(upload, this.#place)); }
+  get #shown() { return this.#place && !this.#isEditing ? this.#files.at(this.#place) : []; }
 
   /** Why no file can be added now; empty if one can. */
   get #obstacle() {
-    if (!this.#place || !this.#isAllowed) return 'Files cannot be attached here.';
+    if (!this.#place || this.button.disabled) return 'Files cannot be attached here.';
     const { hello } = this.#client;
     return hello && !Number(hello.maxFileBytes) ? 'Files are switched off on this server. An admin can switch them on.' : '';
   }
 
-  /** @param {Place} place */
-  at(place) {
-    const uploads = this.#uploads.filter((upload) => isSamePlace(upload, place));
-    const files = uploads.flatMap(({ stored }) => stored ?? []);
-    const count = [...this.#waiting].reduce((sum, batch) => sum + (isSamePlace(batch, place) ? batch.count : 0), uploads.length);
-    return { count, files, isReady: files.length === count, hasFailed: uploads.some(({ hasFailed }) => hasFailed) };
-  }
-
-  /** @param {boolean} isAllowed */
-  set isAllowed(isAllowed) {
-    this.#isAllowed = isAllowed;
-    this.button.disabled = !isAllowed;
-    this.#render();
+  /** @param {{isAllowed: boolean, isEditing: boolean}} box where nothing may be written, files can still be saved or removed */
+  render({ isAllowed, isEditing }) {
+    this.#isEditing = isEditing;
+    this.button.disabled = !isAllowed || isEditing;
+    this.element.classList.toggle('is-closed', !isAllowed);
+    if (this.#note.textContent === HAS_FAILED && !this.#shown.some(({ hasFailed }) => hasFailed)) this.#say('');
+    else this.#render();
   }
 
   /** @param {{channelId: string | null, thread: number}} place */
   show({ channelId, thread }) {
     const place = channelId === null ? null : { channelId, thread };
     if (place && isSamePlace(place, this.#place)) return;
-    if (place && !this.#place) withUpload(() => {}); // while the page's own node is up
     this.#place = place;
     this.#say('');
   }
 
-  explainFailure() { this.#say('A file was not uploaded. Retry or remove it, then send again.'); }
-
-  /** @param {Place} place whose files have been sent */
-  empty(place) { this.#remove((upload) => isSamePlace(upload, place)); }
-
-  /** @param {(channelId: string) => boolean} isLost */
-  forget(isLost) { this.#remove(({ channelId }) => isLost(channelId)); }
-
-  /** @param {(upload: Upload) => boolean} isMeant */
-  #remove(isMeant) {
-    if (this.#shown.some((upload) => isMeant(upload) && upload.element.contains(document.activeElement))) this.#field.focus();
-    for (const upload of this.#uploads.filter(isMeant)) upload.close();
-    this.#uploads = this.#uploads.filter((upload) => !isMeant(upload));
-    this.#say('');
-    this.#onChange();
-  }
-
-  /** @param {File[]} files */
-  async #add(files) {
-    const place = this.#place;
-    if (!place || this.#obstacle) {
-      this.#say(this.#obstacle);
-      return;
-    }
-    const batch = { ...place, count: files.length };
-    this.#waiting.add(batch);
-    await withUpload((module) => {
-      this.#waiting.delete(batch);
-      this.#start(files, place, module);
-    });
-    if (this.#waiting.delete(batch)) this.#onChange();
+  /** Returns whether the files can be sent, and otherwise says why not. */
+  check() {
+    const shown = this.#shown;
+    if (shown.length > MESSAGE_FILES_MAX) this.#say(`A message can have ${MESSAGE_FILES_MAX} files. Remove some, then send again.`);
+    else this.#say(shown.some(({ hasFailed }) => hasFailed) ? HAS_FAILED : '');
+    return this.#note.textContent === '';
   }
 
   /**
-   * @param {File[]} files
+   * Resolves to whether all were added, and the browser has stored them.
    * @param {Place} place
-   * @param {typeof import('./upload.js')} module
+   * @param {File[]} files
+   * @param {(problem: string) => void} tell
    */
-  #start(files, place, { Upload }) {
-    const room = Math.min(MESSAGE_FILES_MAX - this.at(place).count, UNSENT_FILES_MAX - this.#uploads.length);
-    for (const file of files.slice(0, room)) {
-      const upload = new Upload({
-        client: this.#client,
-        ...place,
-        file,
-        onRemove: () => {
-          upload.discard();
-          this.#remove((other) => other === upload);
-        },
-        onChange: (news) => {
-          if (isSamePlace(place, this.#place) && this.at(place).isReady) this.#say('');
-          setText(this.#announcer, news);
-          this.#onChange();
-        },
-      });
-      this.#uploads.push(upload);
+  async add(place, files, tell = (problem) => this.#say(problem)) {
+    const capacity = Math.max(0, Math.min(MESSAGE_FILES_MAX - this.#files.at(place).length, this.#files.capacity));
+    const kept = files.slice(0, capacity).map((file) => this.#files.add(place, file));
+    const left = files.slice(capacity);
+    if (left.length > 0) {
+      const what = left.length === 1 ? `${plainName(left[0].name)} was` : `${plural(left.length, 'file')} were`;
+      const limit = this.#files.capacity > 0 ? `a message can have ${MESSAGE_FILES_MAX} files` : 'too many files are unsent. Send or remove some first';
+      tell(`${what} not added: ${limit}.`);
     }
-    const left = files.length - room === 1 ? `${plainName(files[room].name)} was` : `${plural(files.length - room, 'file')} were`;
-    const limit = this.at(place).count === MESSAGE_FILES_MAX ? `a message can have ${MESSAGE_FILES_MAX} files`
-      : `your drafts already have ${UNSENT_FILES_MAX} files. Send or remove some first`;
-    this.#say(files.length > room ? `${left} not added: ${limit}.` : '');
+    return (await Promise.all(kept)).every(Boolean) && left.length === 0;
+  }
+
+  /** @param {File[]} files */
+  #add(files) {
+    this.#say(this.#obstacle);
+    if (!this.#place || this.#obstacle) return;
+    this.add(this.#place, files);
     this.#field.focus();
-    this.#onChange();
   }
 
   /**
@@ -207,13 +161,29 @@ export class UploadTray {
     this.#render();
   }
 
+  /** @param {Upload} upload */
+  #rowOf(upload) {
+    const onRemove = () => {
+      this.#files.remove([upload]);
+      this.#say('');
+    };
+    const row = this.#rows.get(upload) ?? new UploadRow(upload, { onRemove, announce: (text) => setText(this.#announcer, text) });
+    this.#rows.set(upload, row);
+    return row;
+  }
+
   #render() {
-    const rows = this.#isAllowed ? this.#shown.map(({ element }) => element) : [];
+    const shown = this.#shown;
+    for (const [upload, row] of this.#rows) {
+      if (shown.includes(upload)) continue;
+      if (row.element.contains(document.activeElement)) this.#field.focus();
+      row.close();
+      this.#rows.delete(upload);
+    }
+    const rows = shown.map((upload) => this.#rowOf(upload).element);
     const isSame = rows.length === this.#list.children.length && rows.every((row, i) => row === this.#list.children[i]);
     if (!isSame) this.#list.replaceChildren(...rows);
     this.#list.hidden = rows.length === 0;
     this.element.hidden = rows.length === 0 && this.#note.textContent === '';
-    if (this.#uploads.length > 0) window.addEventListener('beforeunload', askBeforeLeaving);
-    else window.removeEventListener('beforeunload', askBeforeLeaving);
   }
 }

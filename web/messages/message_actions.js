@@ -9,6 +9,7 @@ import { placeOf, threadHash, threadInAddress } from './message_rows.js';
 import { attributedWords } from './message_view.js';
 import { nameText } from '../people/names.js';
 import { onDemand } from '../lib/on_demand.js';
+import { withPending } from './pending_changes.js';
 import { authorOf, threads } from '../lib/story.js';
 import { isShortcutAllowed, placeFocus } from '../lib/typing_focus.js';
 
@@ -65,7 +66,7 @@ function actionOfKey(key) {
 }
 
 const isPlainKey = (event) => !(isOfInputMethod(event) || event.ctrlKey || event.metaKey || event.altKey);
-const viewOf = ({ transcript, message }) => transcript.viewOf(message);
+const viewOf = ({ transcript, message }) => withPending(transcript.viewOf(message), transcript.channelId, { withNewest: true });
 
 function linkTo({ transcript, message }) {
   const { origin, pathname } = window.location;
@@ -222,10 +223,10 @@ export class MessageActions {
     this.#react(row, emoji);
   }
 
-  // Takes the own reaction back, or adds it.
+  // Takes the own reaction back, or adds it. The outbox takes back one that is not stored yet.
   #react(row, text) {
     const mine = viewOf(row).reactions.find((other) => other.text === text)?.people.find((one) => this.#rows.isByUser({ message: one }));
-    if (mine) this.#change({ kind: 'DELETE', targetSequence: mine.sequence, text: '' });
+    if (mine?.sequence) this.#change({ kind: 'DELETE', targetSequence: mine.sequence, text: '' });
     else this.#change({ kind: 'REACTION', targetSequence: row.sequence, text });
   }
 }

@@ -232,6 +232,12 @@ export function memberChangeElement({ sequence, kind, authorId, text: memberId =
     make('p', {}, nameElement(authorId), ...words, ' ', make('time', { datetime: date.toISOString(), title: fullTime(date) }, clockTime(date))));
 }
 
+function pendingNote({ note, discard }) {
+  const button = discard && make('button', { type: 'button', class: 'text-button' }, 'Discard');
+  button?.addEventListener('click', discard);
+  return make('div', { class: 'message-status', role: 'status' }, icon('clock'), make('span', {}, note), button);
+}
+
 const parts = new WeakMap(); // an element -> Map of name -> {key, node}
 
 // Puts parts after `first`: [[name, key, build]]. A part is built again only when its key has changed, so a reaction
@@ -256,15 +262,17 @@ function setParts(first, wanted) {
 // `isThread`. `place` is described in apps/buttons.js. Without `may` it has no actions. Returns the box for previews of
 // links, if it is a new one.
 export function fillMessage(element, { view, place, isOwn, may, me, quote, threadLink, isErased, flags }) {
-  const { message, isDeleted, versions, reactions, replies } = view;
+  const { message, isDeleted, versions, reactions, replies, pending } = view;
   const body = element.querySelector('.message-body');
   const hadFocus = element.contains(document.activeElement);
   element.classList.toggle('is-own', isOwn);
   element.classList.toggle('is-deleted', isDeleted);
+  element.classList.toggle('is-pending', Boolean(pending));
+  element.classList.toggle('is-deleting', Boolean(pending?.isDeletion));
   const asRead = directory.asReadBy(message, me);
   element.classList.toggle('is-mention', !isDeleted && !isOwn && isAddressed(asRead, me));
   const quoted = quote !== null && quoteWords(quote);
-  const version = `${versions.at(-1)?.sequence} ${!asRead.mentioned}`;
+  const version = `${versions.at(-1)?.sequence} ${pending?.editId} ${!asRead.mentioned}`;
   let previews = null;
   const shown = setParts(body.firstChild, [
     ['quote', quoted, () => quoteOf(quote, quoted)],
@@ -274,6 +282,7 @@ export function fillMessage(element, { view, place, isOwn, may, me, quote, threa
     ['buttons', message.buttons?.length > 0 && JSON.stringify(message.buttons), () => botButtons.elementOf(place, message)],
     ['flags', !isDeleted && flags !== '' && flags, () => make('div', { class: 'edited is-apart flags' }, flags)],
     ['reactions', reactions.length > 0, () => make('div', { class: 'reactions' })],
+    ['pending', Boolean(pending) && `${pending.note} ${pending.editId}`, () => pendingNote(pending)],
     ['thread', threadLink !== '' && replies.count > 0 && JSON.stringify(replies), () => threadLinkOf(replies, threadLink)],
   ]);
   if (reactions.length > 0) showReactions(shown.get('reactions').node, reactions, { me, mayReact: may.answer });
@@ -306,7 +315,7 @@ export function arrange(element, message, previous, { isUnreadStart = false, isI
 
 const CHANGES = { EDIT: 'Edit of', DELETE: 'Deletion of', REACTION: 'Reaction to' };
 
-// Says in the element of a waiting change which message it is about. `quote`: a Quote of transcript.js.
+// Says in the element of a failed change which message it is about. `quote`: a Quote of transcript.js.
 export function showTarget(element, { kind }, quote) {
   const words = quoteWords(quote);
   const link = element.querySelector('.quote');

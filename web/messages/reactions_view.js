@@ -41,6 +41,7 @@ export function showReactions(list, reactions, { me, mayReact }) {
     const button = unused.get(text) ?? list.appendChild(makeButton(text));
     unused.delete(text);
     button.toggleAttribute('disabled', !mayReact);
+    button.classList.toggle('is-pending', people.at(-1)?.sequence === 0);
     const before = reactionOf.get(button)?.people;
     if (before?.length === people.length && before.at(-1)?.sequence === people.at(-1)?.sequence) continue;
     reactionOf.set(button, reaction);

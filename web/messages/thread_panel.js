@@ -147,7 +147,7 @@ export class ThreadPanel {
     // Without an inbox nobody would learn of a reply that stays in its thread.
     const placing = () => (this.#attention.isOn ? { inThread: true, alsoInChannel: this.#alsoInChannel.checked } : {});
     this.#composer.enterThread({ sequence, host: this.#box, placing, onSent: () => this.#offerAlso(false), onLeave: () => this.#leave() });
-    this.#offerAlso(this.#composer.heldMessage?.alsoInChannel ?? false);
+    this.#offerAlso(false);
   }
 
   /** The channel's policy may leave only one kind of reply. */

@@ -1,6 +1,7 @@
 // How the messages of one view of a channel read now: with their edits, reactions, quotes and numbers of replies.
 // The view passes in every live message, and reads its pages through this class.
 import { History, METHOD_NOT_FOUND } from './history.js';
+import { withPending } from './pending_changes.js';
 import { Story, isPlain } from '../lib/story.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
@@ -12,6 +13,7 @@ import { Story, isPlain } from '../lib/story.js';
  * @property {boolean} isDeleted
  * @property {Array<{text: string, people: Array<{authorId: string, senderId?: string, sequence: number}>}>} reactions
  * @property {{count: number, hasMore: boolean, authorIds: string[], lastUnixMs: number, unread?: number}} replies
+ * @property {import('./pending_changes.js').Pending} [pending] what the user has changed and is not stored yet
  */
 /** @typedef {import('../raftogram.js').Methods['GetThreads'][1]['threads'][number]} Summary */
 /** @typedef {{view?: View, isGone: boolean}} Quote neither is set while the message loads */
@@ -145,8 +147,7 @@ export class Transcript {
    * @returns {View}
    */
   viewOf(message) {
-    /** @type {View} */
-    const view = this.#story.of(message);
+    const view = withPending(this.#story.of(message), this.channelId);
     const { replies } = view;
     const thread = this.#threads.get(Number(message.sequence));
     replies.hasMore ||= this.#partlyCounted.has(Number(message.sequence)) && (!thread || replies.count > 0);

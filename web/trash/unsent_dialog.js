@@ -1,15 +1,27 @@
-// Shows what the user had not sent when a conversation went away, so that they can copy it.
+// Shows what the user had not sent when a conversation went away, so that they can copy or save it.
 import { openDialog } from '../lib/dialog.js';
 import { make } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
+import { plainName } from '../files/file_words.js';
+import { saveCopy } from '../files/upload_row.js';
+
+/** @typedef {{name: string, copy: Promise<File | undefined>}} UnsentFile */
+
+/** @param {UnsentFile} file */
+function fileLine({ name, copy }) {
+  const line = make('p', {});
+  copy.then((file) => line.append(file ? button(`Save ${plainName(name)}`, () => saveCopy(file, name), 'text-button') : `${plainName(name)} was not kept.`));
+  return line;
+}
 
 /**
- * @param {{texts: string[], isStored: boolean, discard: () => void}} unsent `isStored`: the browser keeps it over a reload
+ * @param {{texts: string[], files: UnsentFile[], isStored: boolean, discard: () => void}} unsent `isStored`: the browser keeps it over a reload
  */
-export function openUnsent({ texts, isStored, discard }) {
+export function openUnsent({ texts, files, isStored, discard }) {
   const field = make('textarea', { id: 'unsent-text', readonly: '', dir: 'auto', rows: '8', 'aria-label': 'Unsent text' }, texts.join('\n\n'));
-  const note = isStored ? 'This browser keeps it until you discard it, in case the channel comes back.' : 'Copy what you need. It is gone once you reload or close this tab.';
-  const dialog = openDialog('unsent-dialog', 'What you had not sent', make('p', { class: 'part-note' }, note), field,
+  field.hidden = texts.length === 0;
+  const note = isStored ? 'This browser keeps it until you discard it, in case the channel comes back.' : 'Copy or save what you need. It is gone once you reload or close this tab.';
+  const dialog = openDialog('unsent-dialog', 'What you had not sent', make('p', { class: 'part-note' }, note), field, ...files.map(fileLine),
     make('menu', {}, make('li', {}, button('Discard it', () => {
       dialog.close();
       discard();
