@@ -248,6 +248,8 @@ test('files work under a path prefix', async (t) => {
   const behind = await visit(browser, `${proxy.url}#general`, { name: 'Ann', ...WITHOUT_WORKER });
   await sendImage(behind);
   await behind.locator('#messages image-box img').waitFor();
+  await behind.reload(); // until then it shows its own copy
+  await behind.locator('#messages image-box img').waitFor();
   assert.deepEqual(proxy.strays, []);
   await behind.context().close();
 });
@@ -263,6 +265,10 @@ test('with TLS and a pasted token, an upload outlives the node of the page', asy
   await cluster.nodes[0].process.pause();
   await Promise.all([secure.waitForRequest(UPLOADS), sendImage(secure)]);
   await cluster.kill(0);
+  await secure.locator('#messages image-box img').waitFor();
+  await secure.goto(`${cluster.urlOf(cluster.nodes[1])}#general`); // without its own copy
+  await secure.getByLabel('Token').fill(cluster.adminToken);
+  await button('Log in', secure).click();
   await secure.locator('#messages image-box img').waitFor();
   await secure.context().close();
 });

@@ -178,9 +178,10 @@ test('a message that waits for its file is sent where it was written, or its fai
   await say(page, 'the second');
   await open('other');
   await failing.fulfill({ status: 403, json: { code: 'permission_denied' } });
-  await see('#send-alerts', 'not sent: a file could not be uploaded');
+  await see('#send-alerts', /not sent: .*(permission|allowed)/);
   assert.deepEqual(await findings(page, '#send-alerts'), []);
   await page.click('#send-alerts a');
+  await page.locator('#outbox .is-failed', { hasText: 'the second' }).getByRole('button', { name: 'Edit' }).click();
   await boxIs('the second');
   await page.getByRole('button', { name: 'Remove failing.txt' }).click();
 });
@@ -200,7 +201,7 @@ test('a file that is attached in a thread stays with that thread', async () => {
   assert.deepEqual([threadSequence, isThreadOnly, files[0].name], ['1', true, 'reply.txt']);
 });
 
-test('a reply that waits for its file still shows that it goes to the channel too', async () => {
+test('a reply that waits for its file still goes to the channel too, and the next one does not', async () => {
   await open('general/1/thread', 'thread');
   const slow = await attach('both.txt');
   const count = (await stored('general')).length;
@@ -210,8 +211,8 @@ test('a reply that waits for its file still shows that it goes to the channel to
   await see('#thread-channel', 'other');
   assert.equal(await page.isChecked('#thread-also'), false);
   await open('general/1/thread', 'thread');
-  await see('.upload', 'both.txt');
-  assert.equal(await page.isChecked('#thread-also'), true);
+  await see('#side-panels #outbox .upload', 'both.txt');
+  assert.equal(await page.isChecked('#thread-also'), false);
   await slow.continue();
   const { threadSequence, isThreadOnly } = await arrived('general', count + 1);
   assert.deepEqual([threadSequence, Boolean(isThreadOnly)], ['1', false]);

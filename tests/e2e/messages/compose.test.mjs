@@ -119,7 +119,7 @@ test('emoji and formats are written by keyboard, and code is coloured', async ()
   assert.deepEqual(await findings(page, '#messages'), []);
 });
 
-test('a message waits for its files, and keeps its text when they have expired', async () => {
+test('a message waits for its files, and keeps them and its text if the cluster loses them again and again', async () => {
   for (const node of scene.cluster.nodes) {
     const write = node.write.bind(node);
     node.write = (socket, frame) => write(socket, frame.method === 'hello' ? { ...frame, params: { ...frame.params, maxFileBytes: 1000 } } : frame);
@@ -135,18 +135,22 @@ test('a message waits for its files, and keeps its text when they have expired',
   scene.cluster.store = (request) => sends.push(request) && store(request);
   const file = { fileId: 'ab'.repeat(16), name: 'notes.txt', contentType: 'text/plain', size: '2' };
   await page.route('**/v1/files?*', (route) => { uploads.push(route); });
+  const acceptUpload = async () => {
+    await until('the upload', () => uploads.length > 0);
+    await uploads.pop().fulfill({ json: file });
+  };
   const sendWithFile = async (text) => {
     await page.setInputFiles('#attach-input', { name: file.name, mimeType: file.contentType, buffer: Buffer.from('hi') });
     await box(page).fill(text);
     await page.click('#send-button');
-    await page.locator('#composer-notice', { hasText: 'when its files are uploaded' }).waitFor();
-    await until('the upload', () => uploads.length > 0);
-    await uploads.pop().fulfill({ json: file });
+    await page.locator('#outbox .is-sending progress').waitFor();
+    await acceptUpload();
   };
   scene.cluster.refuseSends = { code: 14, reason: 'NO_QUORUM' };
   await sendWithFile('');
   await page.locator('#outbox', { hasText: 'notes.txt' }).waitFor();
   await until('an attempt', () => scene.cluster.sends > 0);
+  await page.evaluate(async () => new (await import('./compose/outbox_store.js')).OutboxStore({ onPut() {}, onFile() {} }).load()); // waits for the writes
   await page.reload();
   await page.locator('#outbox', { hasText: 'notes.txt' }).waitFor();
   scene.cluster.refuseSends = null;
@@ -155,9 +159,11 @@ test('a message waits for its files, and keeps its text when they have expired',
 
   scene.cluster.refuseSends = { code: 5, reason: 'FILE_NOT_FOUND' };
   await sendWithFile('my words');
+  await acceptUpload();
+  await acceptUpload();
   await page.locator('#outbox .is-failed', { hasText: 'expired' }).getByRole('button', { name: 'Edit' }).click();
   assert.equal(await box(page).inputValue(), 'my words');
-  assert.match(await page.textContent('#composer-notice'), /notes\.txt/);
+  await page.locator('#upload-tray .upload', { hasText: 'notes.txt' }).waitFor();
 });
 
 test('on a real node, mentions offer those who can read them, and the libraries load under its policy', async (t) => {

@@ -392,12 +392,13 @@ async function personWithChanges() {
 test('edits, reactions and deletions outlive a reload, and are sent in order', async () => {
   const page = await personWithChanges();
   await page.reload();
-  await page.locator('#outbox').getByText('Deletion of').waitFor();
-  assert.deepEqual(await waiting(page), ['better', '👍']);
+  await page.locator('#banner').waitFor();
+  assert.equal((await kept(page)).length, 3);
+  assert.deepEqual(await waiting(page), []);
   scene.cluster.setQuorum(true);
   await waitForText(page, 'better');
   await page.locator('#messages [data-sequence="2"]').waitFor({ state: 'detached' });
-  await emptyOutbox(page);
+  await until('nothing to be kept', async () => (await kept(page)).length === 0);
   assert.deepEqual(scene.cluster.channels.get('general').messages.slice(2).map(({ kind, targetSequence, text }) => [kind, targetSequence, text]),
     [['EDIT', 1, 'better'], ['REACTION', 1, '👍'], ['DELETE', 2, '']]);
 });
@@ -420,11 +421,11 @@ test('changes cannot be sent to another cluster, where their targets are other m
   assert.deepEqual(await page.locator('#outbox button').allTextContents(), ['Discard', 'Discard', 'Discard']);
 });
 
-test('waiting changes quote their messages, and say in plain words why they wait', async () => {
+test('waiting changes show on their messages and say why they wait, and refused ones quote their messages', async () => {
   const page = await personWithChanges();
-  await page.locator('#outbox').getByText('Too few are running').nth(2).waitFor();
-  assert.deepEqual(await page.locator('#outbox .quote').allTextContents(),
-    ['Edit of “message 1”', 'Reaction to “message 1”', 'Deletion of “message 2”']);
+  await page.locator('#messages [data-sequence="1"]', { hasText: /better.*👍.*Edit pending.*Too few are running/ }).waitFor();
+  await page.locator('#messages [data-sequence="2"]', { hasText: /message 2.*Deletion pending.*Too few are running/ }).waitFor();
+  assert.equal(await page.locator('#outbox > li').count(), 0);
   // After 4 s without a quorum the page tries another node, where it cannot subscribe.
   scene.cluster.refuseSends = { code: 8, reason: 'DISK_FULL' };
   scene.cluster.setQuorum(true);

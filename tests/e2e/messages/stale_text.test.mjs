@@ -150,7 +150,7 @@ test('a message that waited for its file leaves the focus where the user types',
   const upload = new Promise((done) => { page.route(/\/v1\/files/, done, { times: 1 }); });
   await page.setInputFiles('#attach-input', { name: 'slow.txt', mimeType: 'text/plain', buffer: Buffer.from('x') });
   await page.press('#composer-text', 'Enter');
-  await see('#composer-notice', 'when its files are uploaded');
+  await see('#outbox .upload', 'slow.txt');
   await page.click('#details-button');
   await page.click('#topic-button');
   await see('#topic-text:focus');
