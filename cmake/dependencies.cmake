@@ -15,9 +15,12 @@ pkg_check_modules(SQLITE IMPORTED_TARGET sqlite3>=3.40) # with FTS5
 pkg_check_modules(LIBZSTD IMPORTED_TARGET libzstd)
 pkg_check_modules(LIBPSL IMPORTED_TARGET libpsl)
 pkg_check_modules(LIBIDN2 IMPORTED_TARGET libidn2)
+pkg_check_modules(LIBJPEG IMPORTED_TARGET libjpeg>=2.0) # libjpeg-turbo
+pkg_check_modules(LIBPNG IMPORTED_TARGET libpng>=1.6)
+pkg_check_modules(LIBWEBP IMPORTED_TARGET libwebp libwebpdemux)
 foreach(library LIBCURL:libcurl4-openssl-dev UTF8PROC:libutf8proc-dev LIBARGON2:libargon2-dev LIBCRYPTO:libssl-dev
                 SQLITE:libsqlite3-dev LIBARCHIVE:libarchive-dev LIBZSTD:libzstd-dev LIBPSL:libpsl-dev
-                LIBIDN2:libidn2-dev)
+                LIBIDN2:libidn2-dev LIBJPEG:libjpeg-dev LIBPNG:libpng-dev LIBWEBP:libwebp-dev)
   string(REPLACE ":" ";" pair ${library})
   list(GET pair 0 name)
   list(GET pair 1 package)

@@ -78,8 +78,8 @@ do_chaos() {
 }
 
 do_bench() {
-    ensure_packages nghttp2-client age
-    if [[ " $* " != *" --only"* || " $* " == *[\ =]"browser "* || " $* " == *[\ =]"phone "* ]]; then
+    ensure_packages nghttp2-client age libvips-tools
+    if [[ " $* " != *" --only"* || " $* " =~ [\ =](browser|phone|previews)" " ]]; then
         # In a subshell, because the other sections use the machine's own tools.
         (
             ensure_packages chromium

@@ -7,7 +7,7 @@ DAEMON_PACKAGES=(
     liblmdb-dev libgrpc-dev libnghttp2-dev libprotobuf-c-dev protobuf-c-compiler protobuf-compiler
     libprotobuf-dev libwebsockets-dev liburing-dev libjansson-dev libyaml-dev libcmocka-dev libxxhash-dev
     libsystemd-dev libev-dev libcap-dev uthash-dev libargon2-dev libssl-dev libcurl4-openssl-dev libutf8proc-dev
-    libsqlite3-dev libstemmer-dev libarchive-dev libzstd-dev libpsl-dev libidn2-dev
+    libsqlite3-dev libstemmer-dev libarchive-dev libzstd-dev libpsl-dev libidn2-dev libjpeg-dev libpng-dev libwebp-dev
 )
 RUN_PACKAGES=(curl)
 # They only make the build of the tests faster.
@@ -19,7 +19,7 @@ TEST_PACKAGES=(
     "${BUILD_PACKAGES[@]}" "${COMPAT_PACKAGES[@]}"
     clang libclang-rt-dev systemd strace groff-base zsh fish argon2 iproute2 apprise protobuf-compiler-grpc
     weechat-headless weechat-plugins ii oathtool pebble firefox-esr python3-aiosmtpd zbar-tools zstd age
-    debootstrap systemd-container openssh-client procps
+    debootstrap systemd-container openssh-client procps libvips-tools
 )
 # The foreign clients of README's examples, which Debian has not, or too old; see setup_tools.
 GO_VERSION=1.26.8

@@ -178,7 +178,7 @@ spec:
             failureThreshold: 1
           resources:
             requests: {cpu: 500m, memory: 1Gi}
-            limits: {memory: 2Gi} # at least 1 GiB more than limits.memory
+            limits: {memory: 2Gi} # at least 1 GiB more than limits.memory, and 512 MiB for previews
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -41,7 +41,10 @@ bool files_serve(const struct request *request, struct answer *answer)
         return file_upload_serve(request, answer);
     }
     if (has_id && (method == HTTP_METHOD_GET || method == HTTP_METHOD_HEAD)) {
-        return file_download_serve(request, rest + 1, answer);
+        char side[8];
+        return request_argument(request, "preview", side, sizeof(side))
+                   ? file_preview_serve(request, rest + 1, side, answer)
+                   : file_download_serve(request, rest + 1, answer);
     }
     connect_refuse(405, DISPATCH_UNIMPLEMENTED,
                    "upload with POST " FILES_PATH ", and download with GET " FILES_PATH "/ID",

@@ -1,6 +1,6 @@
 /* POST /v1/files, and GET and HEAD /v1/files/ID. Errors have Connect's form.
  *
- * Reading order: files.c, file_upload.c, file_download.c, file_headers.c. */
+ * Reading order: files.c, file_upload.c, file_download.c, file_headers.c, file_preview.c. */
 #ifndef RAFTOGRAM_HTTP_FILES_H
 #define RAFTOGRAM_HTTP_FILES_H
 
@@ -25,5 +25,7 @@ bool file_upload_serve_announced(struct session *session, const struct dispatch_
                                  void (*done)(const struct dispatch_upload_head *file),
                                  struct answer *answer);
 bool file_download_serve(const struct request *request, const char *file_id, struct answer *answer);
+bool file_preview_serve(const struct request *request, const char *file_id, const char *side,
+                        struct answer *answer);
 
 #endif

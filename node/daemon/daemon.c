@@ -25,6 +25,7 @@
 #include "services/keyring/keyring.h"
 #include "services/notifications/notifications.h"
 #include "services/presence/presence.h"
+#include "services/previews/previews.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -326,6 +327,9 @@ static int create_dispatch(struct daemon *daemon)
     int rc = dispatch_create(&options, &daemon->dispatch);
     if (rc == 0) {
         dispatch_add_metrics(daemon->dispatch, provider_metrics(daemon->provider));
+    }
+    if (rc == 0 && config->files.has_previews) {
+        previews_enable(daemon->dispatch, &daemon->memory);
     }
     if (rc == 0 && daemon->search != NULL) {
         dispatch_add_metrics(daemon->dispatch, search_metrics(daemon->search));

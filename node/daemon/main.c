@@ -16,6 +16,7 @@
 #include "daemon/restore.h"
 #include "daemon/salvage.h"
 #include "daemon/start_watch.h"
+#include "preview/preview.h"
 #include "storage/wal.h"
 #include "json/json.h"
 
@@ -544,6 +545,7 @@ static void set_table_keys(void)
 
 int main(int argc, char **argv)
 {
+    preview_main(argc, argv);
     daemon_hold_signals();
     struct arguments arguments = {0};
     int code = parse_arguments(argc, argv, &arguments);

@@ -22,6 +22,7 @@
 #include "services/people/people.h"
 #include "services/policy/policy.h"
 #include "services/presence/presence.h"
+#include "services/previews/previews.h"
 #include "services/push/push.h"
 #include "services/renewal/renewal.h"
 #include "services/search/search.h"
@@ -30,33 +31,19 @@
 #include "services/trash/trash.h"
 
 const struct service *const services[] = {
-    &agreement_service,
-    &keyring_service,
-    &cluster_service,
-    &kv_service,
-    &messages_service,
-    &channels_service,
-    &accounts_service,
-    &files_service,
-    &hooks_service,
-    &search_service,
-    &presence_service,
-    &people_service,
-    &attention_service,
-    &push_service,
-    &import_service,
-    &policy_service,
-    &groups_service,
-    &trash_service,
-    &make_private_service,
-    &organization_service,
-    &admin_events_service,
-    &backups_service,
-    &mail_service,
-    &notifications_service,
-    &second_factor_service,
-    &renewal_service,
-    &apps_service,
-    &slack_service,
-    NULL,
+    &agreement_service,     &keyring_service,
+    &cluster_service,       &kv_service,
+    &messages_service,      &channels_service,
+    &accounts_service,      &files_service,
+    &previews_service,      &hooks_service,
+    &search_service,        &presence_service,
+    &people_service,        &attention_service,
+    &push_service,          &import_service,
+    &policy_service,        &groups_service,
+    &trash_service,         &make_private_service,
+    &organization_service,  &admin_events_service,
+    &backups_service,       &mail_service,
+    &notifications_service, &second_factor_service,
+    &renewal_service,       &apps_service,
+    &slack_service,         NULL,
 };

@@ -26,7 +26,7 @@ storage:
 
 resources:
   requests: {cpu: 500m, memory: 1Gi}
-  limits: {memory: 2Gi} # at least 1 GiB more than limits.memory
+  limits: {memory: 2Gi} # at least 1 GiB more than limits.memory, and 512 MiB for previews
 
 # A secret with tls.crt and tls.key: the client ports then speak TLS. Its ca.crt, if it has one, is not used;
 # set config.tls.client_ca_file for clients' certificates.

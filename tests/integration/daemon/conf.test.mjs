@@ -50,11 +50,11 @@ test('the unit lets the node write backups, but never names their folder, which 
   assert.doesNotMatch(unit + readFileSync(join(ROOT, 'debian/raftogram.tmpfiles'), 'utf8'), /raftogram-backups/);
 });
 
-test('the unit bounds the memory, with room for limits.memory and for the node itself', () => {
+test('the unit bounds the memory, with room for limits.memory, the node itself and the decoder of previews', () => {
   const bytes = (text) => Number(/^\d+/.exec(text)[0]) * { K: 2 ** 10, M: 2 ** 20, G: 2 ** 30 }[/[KMG]/.exec(text)[0]];
   const [, most] = /^MemoryMax=(\S+)$/m.exec(readFileSync(join(CONF, 'raftogram.service'), 'utf8'));
   const [, clients] = /^ *memory: (\S+)/m.exec(readFileSync(join(CONF, 'config.yaml.dist'), 'utf8'));
-  assert.ok(bytes(most) >= bytes(clients) + 2 ** 30, `${most} for ${clients}`);
+  assert.ok(bytes(most) >= bytes(clients) + 2 ** 30 + bytes('512M'), `${most} for ${clients}`);
 });
 
 test('Prometheus takes the alert rules', has('promtool'), () => {

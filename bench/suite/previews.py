@@ -1,0 +1,39 @@
+"""The section `previews`: their size, and their CPU time compared to vipsthumbnail's."""
+
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+from collections.abc import Callable
+
+import goals
+from clusters import Failure
+from connection_clients import Result
+from goals import Amount, Comparison
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+ROUND_SECONDS_MAX = 300
+
+
+class Section(goals.Section):
+    def measure(self) -> list[Result]:
+        node = shutil.which(ROOT / "build-tools/bin/node") or "node"
+        rounds = self.arguments.rounds
+        try:
+            done = subprocess.run([node, ROOT / "bench/extra/previews.mjs", str(rounds)],
+                                  env={**os.environ, "RAFTOGRAM_BUILD": str(self.build)}, stdout=subprocess.PIPE,
+                                  timeout=ROUND_SECONDS_MAX * rounds, check=True)
+        except subprocess.SubprocessError as error:
+            raise Failure(str(error)) from error
+        return list(json.loads(done.stdout))
+
+    def run(self, say: Callable[[str], None]) -> Result:
+        return goals.run_rows("previews", {"photos": self.measure}, say)
+
+
+REPORT = goals.Report("previews", lambda _: "Twelve 12-megapixel photos at preview=800, compared to vipsthumbnail", [
+    Comparison("photos", "CPU time of node and decoders, ms", lambda run: (run["vipsMs"], run["previewsMs"]), 1, 0),
+    Amount("photos", "size, kB", "kilobytes", 1500),
+    Amount("photos", "CPU time for twelve images of one pixel, ms", "startsMs"),
+])

@@ -1,0 +1,40 @@
+/* Scales an image down in a sandboxed child process: this program, executed anew for each image.
+ * See docs/design/previews.md.
+ *
+ * Reading order: process.c and format.c run in the node. child.c, sandbox.c, jpeg.c, png.c, webp.c,
+ * exif.c and picture.c run in the child. */
+#ifndef RAFTOGRAM_PREVIEW_H
+#define RAFTOGRAM_PREVIEW_H
+
+#include "base/buf.h"
+
+#include <stdatomic.h>
+
+#define PREVIEW_SIDE_MAX 1600
+#define PREVIEW_BYTES_MAX (16u << 20)
+#define PREVIEW_WALL_S 60
+
+enum preview_format { PREVIEW_UNKNOWN, PREVIEW_JPEG, PREVIEW_PNG, PREVIEW_WEBP };
+
+enum preview_outcome {
+    PREVIEW_MADE,
+    PREVIEW_IMPOSSIBLE,  /* the image is malformed, or exceeds a limit */
+    PREVIEW_NO_SANDBOX,  /* no image has a preview on this machine; the log says why */
+    PREVIEW_INTERRUPTED, /* the child was killed, or could not start */
+    PREVIEW_TIMED_OUT,   /* it got too little CPU time */
+};
+
+struct preview {
+    enum preview_outcome outcome;
+    struct buf image; /* a JPEG or a PNG; the caller frees it */
+    uint64_t cpu_ns;  /* of the child */
+};
+
+/* To be called first in main(). In the child, it does not return. */
+void preview_main(int argc, char **argv);
+/* By the first 12 bytes. */
+enum preview_format preview_format_of(struct bytes image);
+/* Blocks until the child is gone: for at most PREVIEW_WALL_S, or until `is_cancelled` is set. */
+struct preview preview_make(struct bytes source, uint32_t side, const atomic_bool *is_cancelled);
+
+#endif

@@ -1,0 +1,224 @@
+/* Starts the child, talks to it, and ends it. Nothing that it sends after its greeting is trusted.
+ */
+#include "base/clock.h"
+#include "base/log.h"
+#include "preview/preview_internal.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <spawn.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#define WORDS_MAX 64
+#define WORDS_BYTES_MAX 65536
+#define CANCEL_POLL_MS 100
+
+static char child_flag[] = "-preview-decoder";
+static size_t argument_count; /* of this process, without the program's name */
+
+struct child {
+    pid_t pid;
+    int fd;
+    uint64_t deadline_ns;
+    const atomic_bool *is_cancelled;
+};
+
+void preview_main(int argc, char **argv)
+{
+    if (argc == 2 && strcmp(argv[1], child_flag) == 0) {
+        child_run();
+    }
+    argument_count = (size_t)argc - 1;
+}
+
+/* In the portable archive, /proc/self/exe is the loader. Its arguments precede ours, and the child
+ * needs them too. Returns an errno. */
+static int read_command(char *text, char **words)
+{
+    int fd = open("/proc/self/cmdline", O_RDONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return errno;
+    }
+    ssize_t size = read(fd, text, WORDS_BYTES_MAX - 1);
+    close(fd);
+    size_t count = 0;
+    for (ssize_t at = 0; at < size && count < WORDS_MAX; at += (ssize_t)strlen(text + at) + 1) {
+        words[count++] = text + at;
+    }
+    if (count <= argument_count || count == WORDS_MAX) {
+        return E2BIG;
+    }
+    words[count - argument_count] = child_flag;
+    words[count - argument_count + 1] = NULL;
+    return 0;
+}
+
+/* Returns an errno. */
+static int spawn(int fd, pid_t *pid)
+{
+    char text[WORDS_BYTES_MAX] = "";
+    char *words[WORDS_MAX + 1] = {0};
+    char *environment[] = {NULL};
+    posix_spawn_file_actions_t actions;
+    int error = read_command(text, words);
+    if (error != 0) {
+        return error;
+    }
+    if (posix_spawn_file_actions_init(&actions) != 0) {
+        return ENOMEM;
+    }
+    bool is_prepared = posix_spawn_file_actions_adddup2(&actions, fd, STDIN_FILENO) == 0 &&
+                       posix_spawn_file_actions_adddup2(&actions, fd, STDOUT_FILENO) == 0 &&
+                       posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO) == 0;
+    error = is_prepared ? posix_spawn(pid, "/proc/self/exe", &actions, NULL, words, environment)
+                        : ENOMEM;
+    posix_spawn_file_actions_destroy(&actions);
+    return error;
+}
+
+/* Returns an errno. */
+static int start(struct child *child)
+{
+    int ends[2];
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
+        return errno;
+    }
+    int error = spawn(ends[1], &child->pid);
+    close(ends[1]);
+    if (error != 0) {
+        close(ends[0]);
+        return error;
+    }
+    child->fd = ends[0];
+    return 0;
+}
+
+static bool is_late(const struct child *child)
+{
+    return clock_monotonic_ns(clock_system()) >= child->deadline_ns;
+}
+
+static bool await(const struct child *child, short events)
+{
+    struct pollfd entry = {.fd = child->fd, .events = events};
+    while (!atomic_load(child->is_cancelled) && !is_late(child)) {
+        if (poll(&entry, 1, CANCEL_POLL_MS) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool send_all(const struct child *child, const void *data, size_t size)
+{
+    size_t done = 0;
+    while (done < size && await(child, POLLOUT)) {
+        ssize_t count =
+            send(child->fd, (const char *)data + done, size - done, MSG_DONTWAIT | MSG_NOSIGNAL);
+        if (count < 0 && errno != EAGAIN) {
+            break;
+        }
+        done += count > 0 ? (size_t)count : 0;
+    }
+    return done == size;
+}
+
+static bool receive_all(const struct child *child, void *data, size_t size)
+{
+    size_t done = 0;
+    while (done < size && await(child, POLLIN)) {
+        ssize_t count = recv(child->fd, (char *)data + done, size - done, MSG_DONTWAIT);
+        if (count <= 0) {
+            break;
+        }
+        done += (size_t)count;
+    }
+    return done == size;
+}
+
+static enum preview_outcome fail_start(const char *step, int error)
+{
+    if (error == EAGAIN || error == ENOMEM || error == EMFILE || error == ENFILE) {
+        return PREVIEW_INTERRUPTED;
+    }
+    log_warn("previews", "there are no previews: the decoder's sandbox cannot be set up",
+             LOG_STR("event", "preview_sandbox_failed"), LOG_STR("step", step),
+             LOG_STR("reason", strerror(error)));
+    return PREVIEW_NO_SANDBOX;
+}
+
+static enum preview_outcome exchange(const struct child *child, struct bytes source, uint32_t side,
+                                     struct buf *image)
+{
+    const struct child_request request = {side, (uint32_t)source.size};
+    struct child_greeting greeting = {0};
+    uint32_t size = 0;
+    if (!receive_all(child, &greeting, sizeof(greeting))) {
+        log_warn("previews",
+                 "the decoder ended before its sandbox was set up: if raftogram's "
+                 "libraries were removed or replaced, restart the node",
+                 LOG_STR("event", "preview_start_failed"));
+        return PREVIEW_INTERRUPTED;
+    }
+    if (greeting.error != 0) {
+        greeting.step[sizeof(greeting.step) - 1] = '\0';
+        return fail_start(greeting.step, greeting.error);
+    }
+    if (!send_all(child, &request, sizeof(request)) || !send_all(child, source.data, source.size) ||
+        !receive_all(child, &size, sizeof(size))) {
+        return PREVIEW_INTERRUPTED;
+    }
+    if (size == 0 || size > PREVIEW_BYTES_MAX) {
+        return PREVIEW_IMPOSSIBLE;
+    }
+    image->max_bytes = size;
+    if (buf_extend(image, size) == NULL || !receive_all(child, image->data, size)) {
+        return PREVIEW_INTERRUPTED;
+    }
+    return format_is_preview(buf_bytes(image), side) ? PREVIEW_MADE : PREVIEW_IMPOSSIBLE;
+}
+
+/* Returns the child's CPU time. */
+static uint64_t stop(const struct child *child)
+{
+    struct timespec used = {0};
+    clockid_t clock;
+    /* The daemon ignores SIGCHLD, so the id of a child that has ended may be another process's. */
+    if (waitpid(child->pid, NULL, WNOHANG) == 0) {
+        if (clock_getcpuclockid(child->pid, &clock) == 0) {
+            (void)clock_gettime(clock, &used);
+        }
+        (void)kill(child->pid, SIGKILL);
+        while (waitpid(child->pid, NULL, 0) < 0 && errno == EINTR) {
+        }
+    }
+    close(child->fd);
+    return (uint64_t)used.tv_sec * NS_PER_S + (uint64_t)used.tv_nsec;
+}
+
+struct preview preview_make(struct bytes source, uint32_t side, const atomic_bool *is_cancelled)
+{
+    struct child child = {.deadline_ns =
+                              clock_monotonic_ns(clock_system()) + PREVIEW_WALL_S * NS_PER_S,
+                          .is_cancelled = is_cancelled};
+    struct preview preview = {0};
+    int error = start(&child);
+    if (error != 0) {
+        preview.outcome = fail_start("executing /proc/self/exe", error);
+        return preview;
+    }
+    preview.outcome = exchange(&child, source, side, &preview.image);
+    preview.cpu_ns = stop(&child);
+    if (preview.outcome == PREVIEW_INTERRUPTED && is_late(&child)) {
+        preview.outcome = PREVIEW_TIMED_OUT;
+    }
+    if (preview.outcome != PREVIEW_MADE) {
+        buf_finish(&preview.image);
+    }
+    return preview;
+}

@@ -1,0 +1,141 @@
+// Previews: the route, the cache, the queue and the decoder's process. The files are in S3.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readFileSync, readdirSync } from 'node:fs';
+import { after, before, test } from 'node:test';
+import { Team } from '../lib/accounts.mjs';
+import { until } from '../lib/cluster.mjs';
+import { download, upload, verdictOf } from '../lib/files.mjs';
+import { blackPng, png, sizeOf } from '../lib/images.mjs';
+import { metric } from '../lib/prometheus.mjs';
+import { MockS3 } from '../lib/s3.mjs';
+
+const NOISE = png(900, 300, () => randomBytes(3600));
+const SLOW = blackPng(8000, 8000);
+let store;
+let team;
+let node;
+let ann;
+let bob;
+let previews = true;
+
+const put = async (bytes, headers = ann) => (await upload(node, 'a', bytes, { headers })).fileId;
+const get = (id, side = 400, headers = ann, method = 'GET') => download(node, `${id}?preview=${side}`, headers, method);
+const valueOf = (name) => metric(node, `raftogram_previews_${name}`, team.root);
+const discard = (fileId) => team.call(ann, 'DiscardUpload', { channelId: 'a', fileId });
+
+function procFile(pid, name) {
+  try {
+    return readFileSync(`/proc/${pid}/${name}`, 'utf8');
+  } catch {
+    return '';
+  }
+}
+
+/** Requests a preview, and stops its decoder inside the sandbox. */
+async function freezeDecoder() {
+  const id = await put(SLOW);
+  const response = get(id).catch(() => {});
+  const ours = new RegExp(`^Name:\\tpreview\\n[^]*^PPid:\\t${node.process.child.pid}\\n[^]*^Seccomp:\\t2`, 'm');
+  const pid = Number(await until('a decoder', () => readdirSync('/proc').find((name) => ours.test(procFile(name, 'status')))));
+  process.kill(pid, 'SIGSTOP');
+  return { id, pid, response };
+}
+
+before(async () => {
+  store = await MockS3.start();
+  team = await Team.create({ size: 1, extra: () => store.section({}, { previews }) });
+  await team.start();
+  node = team.cluster.knownLeader;
+  [ann, bob] = [await team.join('ann'), await team.join('bob')];
+});
+after(async () => {
+  await team?.destroy();
+  await store?.destroy();
+});
+
+test('identical requests share a decode, access comes before the cache, and deletion empties it', async () => {
+  const id = await put(NOISE);
+  const [first, ...others] = await Promise.all([get(id), get(id), get(id)]);
+  assert.deepEqual([first.status, first.headers['content-type'], sizeOf(first.bytes)], [200, 'image/png', [400, 133]]);
+  const requests = store.requests.length;
+  for (const { bytes } of [...others, await get(id)]) assert.ok(bytes.equals(first.bytes));
+  assert.deepEqual([await valueOf('made_total'), store.requests.slice(requests).filter(({ key }) => key.includes(id))], [1, []]);
+  assert.equal(verdictOf(await get(id, 400, bob)), '404 FILE_NOT_FOUND');
+  assert.equal((await get(id, 400, {})).status, 401);
+  assert.ok(await valueOf('cache_bytes') > first.bytes.length);
+  await discard(id);
+  assert.equal(verdictOf(await get(id)), '404 FILE_NOT_FOUND');
+  await until('an empty cache', async () => await valueOf('cache_bytes') === 0);
+});
+
+test('a preview has its own ETag, and serves HEAD and ranges', async () => {
+  const id = await put(NOISE);
+  const { bytes, headers } = await get(id, 1600);
+  const withHeader = (name, value) => get(id, 1600, { ...ann, [name]: value });
+  assert.deepEqual([sizeOf(bytes), headers['cache-control']], [[900, 300], 'no-store, private']);
+  assert.notEqual(headers.etag, (await get(id, 800)).headers.etag);
+  assert.equal((await get(id, 1600, ann, 'HEAD')).headers['content-length'], `${bytes.length}`);
+  assert.equal((await withHeader('if-none-match', headers.etag)).status, 304);
+  assert.equal((await withHeader('if-match', '"other"')).status, 412);
+  assert.deepEqual((await withHeader('range', 'bytes=5-9')).bytes, bytes.subarray(5, 10));
+  assert.equal((await withHeader('range', 'bytes=99999999-')).status, 416);
+  for (const side of ['', '0', '0400', '401', '400%00', '1600000000000']) assert.equal(verdictOf(await get(id, side)), '400 INVALID_FIELD');
+});
+
+test('a file without a preview is remembered', async () => {
+  for (const bytes of [Buffer.from('<svg/>'), NOISE.subarray(0, 5000), blackPng(9000, 9000)]) {
+    const [id, count] = [await put(bytes), await valueOf('impossible_total')];
+    assert.deepEqual([await get(id), await get(id)].map(verdictOf), ['415 NO_PREVIEW', '415 NO_PREVIEW']);
+    assert.equal(await valueOf('impossible_total'), count + 1);
+    await discard(id);
+  }
+});
+
+test('a slow S3 does not hold the decoder, and a caller has only a share of the queue', async () => {
+  const [slow, other] = [await put(NOISE), await put(NOISE, bob)];
+  let release;
+  const gate = new Promise((resolve) => { release = resolve; });
+  store.intercept = ({ key }) => key.includes(slow) && gate;
+  const waiting = Array.from({ length: 128 }, () => get(slow, 400, ann, 'HEAD'));
+  await until('a full share', async () => await valueOf('waiting') === 128);
+  assert.equal(verdictOf(await get(slow)), '429 OVERLOADED');
+  assert.equal((await get(other, 400, bob)).status, 200);
+  release(false);
+  for (const { status } of await Promise.all(waiting)) assert.equal(status, 200);
+});
+
+test('the decoder inherits nothing, and its death costs one preview', async () => {
+  const { id, pid, response } = await freezeDecoder();
+  assert.equal(procFile(pid, 'environ'), '');
+  assert.match(procFile(pid, 'limits'), /cpu time +15 [^]*core file size +0 +0 [^]*open files +0 +0 /);
+  if (process.getuid() === 0) assert.deepEqual(readdirSync(`/proc/${pid}/fd`), ['0', '1']);
+  const deleted = await put(NOISE);
+  const [next, late] = [get(await put(NOISE)), get(deleted)];
+  await until('three requests', async () => await valueOf('waiting') === 3);
+  await discard(deleted);
+  process.kill(pid, 'SIGKILL');
+  assert.deepEqual([await response, await next, await late, await get(id)].map(({ status }) => status), [503, 200, 404, 200]);
+});
+
+for (const signal of ['SIGTERM', 'SIGKILL']) {
+  test(`the decoder ends with a node that gets ${signal}`, async () => {
+    const { pid } = await freezeDecoder();
+    const { child } = node.process;
+    await node.process.stop(signal);
+    assert.equal(child.exitCode, signal === 'SIGTERM' ? 0 : null);
+    await until('its end', () => procFile(pid, 'cmdline') === '');
+    team.cluster.startNode(node.index);
+    await team.cluster.ready(node);
+  });
+}
+
+test('files.previews switches them off', async () => {
+  await team.cluster.stopNode(node.index);
+  previews = false;
+  team.cluster.writeConfigs();
+  team.cluster.startNode(node.index);
+  await team.cluster.ready(node);
+  const id = await put(NOISE);
+  assert.deepEqual([await get(id), await get(id, 400, bob)].map(verdictOf), ['415 NO_PREVIEW', '404 FILE_NOT_FOUND']);
+});
