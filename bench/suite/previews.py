@@ -21,7 +21,7 @@ class Section(goals.Section):
         node = shutil.which(ROOT / "build-tools/bin/node") or "node"
         rounds = self.arguments.rounds
         try:
-            done = subprocess.run([node, ROOT / "bench/extra/previews.mjs", str(rounds)],
+            done = subprocess.run([node, ROOT / "tests/e2e/figures/previews.mjs", str(rounds)],
                                   env={**os.environ, "RAFTOGRAM_BUILD": str(self.build)}, stdout=subprocess.PIPE,
                                   timeout=ROUND_SECONDS_MAX * rounds, check=True)
         except subprocess.SubprocessError as error:

@@ -7,6 +7,9 @@ const URL = 'http://127.0.0.1:8080';
 const CONFIG = `cluster:
   node_id: node1
   data_dir: /var/lib/raftogram
+  raft_bind_addr: 127.0.0.1:7000
+  grpc_bind_addr: 127.0.0.1:9000
+  health_bind_addr: 127.0.0.1:8080
   peers: [{node_id: node1, raft_addr: "127.0.0.1:7000", grpc_addr: "127.0.0.1:9000", http_addr: "127.0.0.1:8080"}]
 files: {quota: 1GiB}
 `;

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, readdirSync } from 'node:fs';
+import { request } from 'node:http';
 import { after, before, test } from 'node:test';
 import { Team } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
@@ -12,6 +13,7 @@ import { MockS3 } from '../lib/s3.mjs';
 
 const NOISE = png(900, 300, () => randomBytes(3600));
 const SLOW = blackPng(8000, 8000);
+const ORIGIN = 'https://app.example.com';
 let store;
 let team;
 let node;
@@ -44,7 +46,7 @@ async function freezeDecoder() {
 
 before(async () => {
   store = await MockS3.start();
-  team = await Team.create({ size: 1, extra: () => store.section({}, { previews }) });
+  team = await Team.create({ size: 1, extra: () => `${store.section({}, { previews })}\nlimits: {memory: 64MiB, per_client: {connections: 500, calls: 500}}\nhttp: {allowed_origins: ['${ORIGIN}']}\n` });
   await team.start();
   node = team.cluster.knownLeader;
   [ann, bob] = [await team.join('ann'), await team.join('bob')];
@@ -77,6 +79,7 @@ test('a preview has its own ETag, and serves HEAD and ranges', async () => {
   assert.notEqual(headers.etag, (await get(id, 800)).headers.etag);
   assert.equal((await get(id, 1600, ann, 'HEAD')).headers['content-length'], `${bytes.length}`);
   assert.equal((await withHeader('if-none-match', headers.etag)).status, 304);
+  assert.equal((await withHeader('origin', ORIGIN)).headers['access-control-allow-origin'], ORIGIN);
   assert.equal((await withHeader('if-match', '"other"')).status, 412);
   assert.deepEqual((await withHeader('range', 'bytes=5-9')).bytes, bytes.subarray(5, 10));
   assert.equal((await withHeader('range', 'bytes=99999999-')).status, 416);
@@ -93,16 +96,17 @@ test('a file without a preview is remembered', async () => {
 });
 
 test('a slow S3 does not hold the decoder, and a caller has only a share of the queue', async () => {
-  const [slow, other] = [await put(NOISE), await put(NOISE, bob)];
+  const [slow, other] = [await put(blackPng(8, 8)), await put(NOISE, bob)];
   let release;
   const gate = new Promise((resolve) => { release = resolve; });
   store.intercept = ({ key }) => key.includes(slow) && gate;
-  const waiting = Array.from({ length: 128 }, () => get(slow, 400, ann, 'HEAD'));
-  await until('a full share', async () => await valueOf('waiting') === 128);
-  assert.equal(verdictOf(await get(slow)), '429 OVERLOADED');
+  const waiting = Array.from({ length: 129 }, () => get(slow));
+  const refused = await Promise.race(waiting);
+  assert.equal(verdictOf(refused), '429 OVERLOADED', `${refused.bytes}`);
+  assert.equal(await valueOf('waiting'), 128, `${refused.bytes}`);
   assert.equal((await get(other, 400, bob)).status, 200);
   release(false);
-  for (const { status } of await Promise.all(waiting)) assert.equal(status, 200);
+  assert.equal((await Promise.all(waiting)).filter(({ status }) => status === 200).length, 128);
 });
 
 test('the decoder inherits nothing, and its death costs one preview', async () => {
@@ -116,6 +120,33 @@ test('the decoder inherits nothing, and its death costs one preview', async () =
   await discard(deleted);
   process.kill(pid, 'SIGKILL');
   assert.deepEqual([await response, await next, await late, await get(id)].map(({ status }) => status), [503, 200, 404, 200]);
+});
+
+test('an image that exhausts the CPU time or crashes the decoder is not tried again', async () => {
+  for (const signal of ['SIGXCPU', 'SIGSEGV']) {
+    const { id, pid, response } = await freezeDecoder();
+    process.kill(pid, signal);
+    process.kill(pid, 'SIGCONT');
+    assert.deepEqual([await response, await get(id)].map(verdictOf), ['415 NO_PREVIEW', '415 NO_PREVIEW']);
+  }
+});
+
+test('another request takes over from one that leaves while it loads the file', async () => {
+  const id = await put(NOISE);
+  let release;
+  store.intercept = ({ key }) => key.includes(id) && !release && new Promise((resolve) => { release = resolve; });
+  const leaving = request(`http://${node.http}/v1/files/${id}?preview=400`, { agent: false, headers: ann }).on('error', () => {}).end();
+  await until('its GET', () => release);
+  const staying = get(id);
+  await until('both requests', async () => await valueOf('waiting') === 2);
+  leaving.socket.resetAndDestroy();
+  assert.equal((await staying).status, 200);
+  release(false);
+});
+
+test('the cache keeps to an eighth of limits.memory', async () => {
+  for (let i = 0; i < 9; i++) assert.equal((await get(await put(NOISE, bob), 1600, bob)).status, 200);
+  assert.ok(await valueOf('cache_bytes') <= 8 << 20);
 });
 
 for (const signal of ['SIGTERM', 'SIGKILL']) {

@@ -4,14 +4,15 @@ import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { Target, said } from '../lib/imports.mjs';
 import { download } from '../lib/files.mjs';
+import { png, sizeOf } from '../lib/images.mjs';
 import { metric } from '../lib/prometheus.mjs';
 import { MockS3 } from '../lib/s3.mjs';
 
-test('imported files go to the bucket', async (t) => {
+test('imported files go to the bucket, and have previews', async (t) => {
   const store = await MockS3.start();
   const target = await Target.start({ size: 1, extra: store.section() });
   t.after(() => target.stop().finally(() => store.destroy()));
-  const bytes = randomBytes(300000);
+  const bytes = png(500, 150, () => randomBytes(2000));
   const path = target.slack({
     users: ['ann'],
     channels: { files: { messages: [said('ann', 0, 'Here', { files: [{ id: 'F1', name: 'plan.bin', mimetype: 'text/plain' }] })] } },
@@ -21,5 +22,6 @@ test('imported files go to the bucket', async (t) => {
   const [node] = target.team.cluster.nodes;
   const [{ files: [{ fileId }] }] = await target.history('files');
   assert.ok((await download(node, fileId, target.team.root)).bytes.equals(bytes));
+  assert.deepEqual(sizeOf((await download(node, `${fileId}?preview=400`, target.team.root)).bytes), [400, 120]);
   assert.deepEqual([store.objects.size, await metric(node, 'raftogram_files_s3_bytes', target.team.root)], [1, bytes.length]);
 });

@@ -1,6 +1,6 @@
 // Previews of twelve photos, against one run of vipsthumbnail for all of them. Prints the rounds as JSON.
 //
-//   node bench/extra/previews.mjs ROUNDS [PHOTO...]
+//   node tests/e2e/figures/previews.mjs ROUNDS [PHOTO...]
 //
 // Without photos, it uses twelve copies of a fractal with grain, which has detail at every scale as a photo has.
 import assert from 'node:assert/strict';
@@ -8,10 +8,10 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { Team } from '../../tests/integration/lib/accounts.mjs';
-import { download, upload } from '../../tests/integration/lib/files.mjs';
-import { blackPng } from '../../tests/integration/lib/images.mjs';
-import { metric } from '../../tests/integration/lib/prometheus.mjs';
+import { Team } from '../../integration/lib/accounts.mjs';
+import { download, upload } from '../../integration/lib/files.mjs';
+import { blackPng } from '../../integration/lib/images.mjs';
+import { metric } from '../../integration/lib/prometheus.mjs';
 
 const [rounds, ...given] = process.argv.slice(2);
 const dir = mkdtempSync(join(tmpdir(), 'raftogram-previews-'));
