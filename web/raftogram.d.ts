@@ -107,6 +107,13 @@ export interface TransferOptions {
 }
 
 export interface DownloadOptions extends TransferOptions {
+  /**
+   * Downloads an image scaled down to this longer side, or fails with NO_PREVIEW. `onFile` then describes the preview,
+   * which has no name. A node before 0.3.0 sends the file itself: abort in `onFile` if that is too large.
+   */
+  preview?: 400 | 800 | 1600;
+  /** Downloads at most this many bytes, of a file that is not empty. */
+  firstBytes?: number;
   /** Called before the first byte, and again after each change of node. */
   onFile?: (file: Pick<StoredFile, 'name' | 'contentType' | 'size'>) => void;
 }

@@ -369,8 +369,9 @@ function describeFile(headers, size) {
 }
 
 // Appends the rest of a file to `received`, {blobs, size}, which keeps what has arrived if the attempt fails.
-async function receiveFile({ url, headers, signal, progress, fetch }, received, onFile) {
-  const range = received.size > 0 ? { range: `bytes=${received.size}-` } : {};
+async function receiveFile({ url, headers, signal, progress, fetch }, received, { onFile, preview, firstBytes }) {
+  if (preview || firstBytes) Object.assign(received, { blobs: [], size: 0 }); // another node's preview may have other bytes
+  const range = received.size > 0 || firstBytes ? { range: `bytes=${received.size}-${firstBytes ? firstBytes - 1 : ''}` } : {};
   // The browser's cache would outlive the login.
   const response = await fetch(url, { headers: { ...headers, ...range }, cache: 'no-store', signal });
   if (!response.ok) throw httpError(response.status, await response.text());
@@ -391,6 +392,7 @@ async function receiveFile({ url, headers, signal, progress, fetch }, received, 
       loaded += next.value.length;
       if (loaded - received.size >= BLOB_PIECE_BYTES) keep();
       progress(loaded, Math.max(total, loaded));
+      if (firstBytes && loaded > firstBytes) await reader.cancel(); // a proxy has dropped the range
     }
   } finally {
     keep();
@@ -732,11 +734,14 @@ export class Client {
   // Resolves to the bytes of a file, as a Blob of type application/octet-stream: with the uploader's type, its URL
   // could run HTML in the page's origin. If the node fails, it continues on another. It gives up after `timeoutMs`
   // without getting further, or at `signal`. `onProgress` gets {loaded, total}, in bytes. `onFile` gets {name,
-  // contentType, size} before the first byte, and again after each change of node.
+  // contentType, size} before the first byte, and again after each change of node. raftogram.d.ts describes `preview`
+  // and `firstBytes`.
   async download(fileId, options = {}) {
+    const query = options.preview === undefined ? '' : `?preview=${encodeURIComponent(options.preview)}`;
     const received = { blobs: [], size: 0 };
-    await this.#transfer(`v1/files/${encodeURIComponent(fileId)}`, options, (request) => receiveFile(request, received, options.onFile));
-    return new Blob(received.blobs, { type: OCTETS });
+    await this.#transfer(`v1/files/${encodeURIComponent(fileId)}${query}`, options, (request) => receiveFile(request, received, options));
+    const blob = new Blob(received.blobs, { type: OCTETS });
+    return options.firstBytes ? blob.slice(0, options.firstBytes, OCTETS) : blob;
   }
 
   async* search(params, options) {

@@ -1,19 +1,19 @@
 // The files of a message. Each has its final size from the start, so the timeline does not move when an image loads.
+import '../lib/back_step.js'; // for the viewer; it must listen before app.js does
 import { icon, make, setText } from '../lib/dom.js';
 import { fileNameElement, plainName } from './file_words.js';
 import { byteCount } from '../lib/format.js';
-import { ImageCache, isImage, isPreviewed, NotShowable } from './image_cache.js';
-import { playerOf } from './media_types.js';
+import { isImage, NotShowable } from './image_cache.js';
+import { essenceOf, playerOf } from './media_types.js';
 import { onDemand } from '../lib/on_demand.js';
+import { forgetImages, images, OnlyOnRequest, retrying, startPreviews } from './previews.js';
 
 /** @typedef {import('../raftogram.js').StoredFile} StoredFile */
 
 /** @type {import('../raftogram.js').Client} */
 let client;
-const images = new ImageCache((fileId, signal) => client.download(fileId, { signal }));
-
-/** @type {ImageCache['put']} */
-export const keepOwnImage = (fileId, blob) => images.put(fileId, blob);
+/** @type {import('../messages/timeline.js').Timeline | undefined} */
+let timeline;
 
 const withViewer = onDemand(() => import('./image_viewer.js'), { sheet: new URL('./image_viewer.css', import.meta.url) });
 /** @type {typeof import('./image_viewer.js') | null} once it has been used */
@@ -24,6 +24,9 @@ let saves = null;
 const withDialog = onDemand(() => import('./file_dialog.js'), { sheet: new URL('../lib/dialogs.css', import.meta.url) });
 /** @type {typeof import('./file_dialog.js') | null} once it has been used */
 let dialog = null;
+const withExport = onDemand(() => import('./photo_export.js'), { sheet: new URL('../lib/dialogs.css', import.meta.url) });
+/** @type {typeof import('./photo_export.js') | null} once it has been used */
+let exporter = null;
 
 const inView = new IntersectionObserver((changes) => {
   for (const { target, isIntersecting } of changes) {
@@ -33,32 +36,29 @@ const inView = new IntersectionObserver((changes) => {
 
 // Holds its image only while it is near the screen. It is a custom element to learn when it leaves the document.
 class ImageBox extends HTMLElement {
-  #file;
   #frame = make('span', { class: 'image-frame' });
-  /** @type {ReturnType<ImageCache['use']> | null} */
+  /** @type {AbortController | null} */
   #use = null;
 
   /** @param {StoredFile} file */
   constructor(file) {
     super();
-    this.#file = file;
+    this.file = file;
     this.dataset.fileId = file.fileId;
     const button = make('button', { type: 'button', class: 'image-button', 'aria-haspopup': 'dialog' }, this.#frame,
       make('span', { class: 'image-caption' }, fileNameElement(file.name), ' ', make('span', { class: 'file-facts' }, byteCount(Number(file.size)))));
     button.addEventListener('click', () => {
-      this.retry();
-      const siblings = [...this.parentElement?.children ?? []].flatMap((box) => (box instanceof ImageBox ? box.#file : []));
+      if (this.dataset.state === 'failed') this.#load();
       withViewer((module) => {
         viewer = module;
-        if (this.isConnected) viewer.openViewer(images, siblings, siblings.indexOf(file));
+        if (this.isConnected) viewer.openViewer(this, file, timeline);
       });
     });
     this.append(button);
-    if (!isPreviewed(file)) setText(this.#frame, 'Large image: open it to load it');
-    else if (images.urlOf(file.fileId)) this.#show(images.urlOf(file.fileId));
+    if (images.small.urlOf(file.fileId)) this.#show(images.small.urlOf(file.fileId));
   }
 
-  connectedCallback() { if (isPreviewed(this.#file)) inView.observe(this); }
+  connectedCallback() { inView.observe(this); }
 
   disconnectedCallback() {
     inView.unobserve(this);
@@ -75,29 +75,24 @@ class ImageBox extends HTMLElement {
     this.#frame.replaceChildren();
   }
 
-  retry() {
-    if (this.dataset.state !== 'failed') return;
-    this.#release();
-    this.#load();
-  }
-
   #release() {
-    this.#use?.release();
+    this.#use?.abort();
     this.#use = null;
     delete this.dataset.state;
   }
 
   async #load() {
-    const use = images.use(this.#file);
-    this.#use = use;
-    try {
-      const url = await use.loaded;
-      if (this.#use === use) this.#show(url);
-    } catch (error) {
-      if (this.#use !== use) return;
-      this.dataset.state = error instanceof NotShowable ? 'invalid' : 'failed';
-      setText(this.#frame, error instanceof NotShowable ? 'No preview' : 'The image could not be loaded');
-    }
+    this.#release();
+    this.#use = new AbortController();
+    const { signal } = this.#use;
+    const image = await retrying(() => images.small.hold(this.file, signal), signal, (error) => {
+      const state = error instanceof NotShowable ? 'invalid' : error instanceof OnlyOnRequest ? 'large' : 'failed';
+      this.dataset.state = state;
+      setText(this.#frame, { invalid: 'No preview', large: 'Large image: open it to load it', failed: 'The image could not be loaded' }[state]);
+    });
+    if (!image) return;
+    delete this.dataset.state;
+    this.#show(image.url);
   }
 
   /** @param {string} url */
@@ -115,6 +110,29 @@ class ImageBox extends HTMLElement {
 }
 customElements.define('image-box', ImageBox);
 
+/** @param {Element} element */
+export const photoAt = (element) => /** @type {ImageBox | null} */ (element.closest('image-box'))?.file;
+
+/**
+ * Lets the viewer step from one message's photos to the next's.
+ * @param {import('../messages/timeline.js').Timeline} given
+ */
+export function browsePhotosOf(given) { timeline = given; }
+
+/** @param {StoredFile} file */
+export const canSharePhoto = (file) => navigator.canShare?.({ files: [new File(['x'], plainName(file.name), { type: essenceOf(file) })] }) ?? false;
+
+/**
+ * @param {StoredFile} file
+ * @param {'Save' | 'Share'} verb
+ */
+export function exportPhoto(file, verb) {
+  withExport((module) => {
+    exporter = module;
+    exporter.openExport(file, verb);
+  });
+}
+
 /**
  * Makes a button start the download, or cancel it. `facts` shows the size, the progress or the error.
  * @param {HTMLElement} button
@@ -126,7 +144,7 @@ export function saveButton(button, facts, file) {
   setText(facts, byteCount(Number(file.size)));
   button.addEventListener('click', () => withSaves((module) => {
     saves = module;
-    saves.toggleSave(client, file);
+    saves.toggleSave(file);
   }));
   return button;
 }
@@ -171,14 +189,12 @@ export function attachmentsElement(files) {
 }
 
 /**
- * Sets the client that downloads the files. Images that have failed are loaded again whenever it has connected.
+ * Sets the client that downloads the files.
  * @param {import('../raftogram.js').Client} downloader
  */
 export function startAttachments(downloader) {
   client = downloader;
-  client.on('hello', () => {
-    for (const box of document.querySelectorAll('image-box[data-state="failed"]')) if (box instanceof ImageBox) box.retry();
-  });
+  startPreviews(client);
 }
 
 /** @param {(fileId: string) => boolean} isMeant */
@@ -186,7 +202,8 @@ function forget(isMeant) {
   dialog?.closeFileDialog(isMeant);
   viewer?.closeViewer(isMeant);
   saves?.cancelSaves(isMeant);
-  images.drop(isMeant);
+  exporter?.closeExport(isMeant);
+  forgetImages(isMeant);
 }
 
 /**

@@ -2,9 +2,9 @@
 import { make, setText } from '../lib/dom.js';
 import { explainFileError, plainName } from './file_words.js';
 import { byteCount } from '../lib/format.js';
+import { loadOriginal } from './previews.js';
 import { TaskQueue } from '../lib/task_queue.js';
 
-/** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').StoredFile} StoredFile */
 
 const URL_KEPT_MS = 30000; // the browser does not tell when it has read the blob
@@ -37,11 +37,8 @@ export function saveBlob(blob, name) {
   setTimeout(() => URL.revokeObjectURL(href), URL_KEPT_MS);
 }
 
-/**
- * @param {Client} client
- * @param {StoredFile} file
- */
-async function save(client, file) {
+/** @param {StoredFile} file */
+async function save(file) {
   const controller = new AbortController();
   const { signal } = controller;
   const size = byteCount(Number(file.size));
@@ -50,7 +47,7 @@ async function save(client, file) {
   running.set(file.fileId, controller);
   onProgress({ loaded: 0 });
   try {
-    saveBlob(await queue.run(signal, () => client.download(file.fileId, { signal, onProgress })), file.name);
+    saveBlob(await queue.run(signal, () => loadOriginal(file, { signal, onProgress })), file.name);
     report(file, size);
   } catch (error) {
     report(file, signal.aborted ? size : `Not downloaded: ${explainFileError(error)}.`, !signal.aborted);
@@ -61,12 +58,11 @@ async function save(client, file) {
 
 /**
  * Starts the download, or cancels it.
- * @param {Client} client
  * @param {StoredFile} file
  */
-export function toggleSave(client, file) {
+export function toggleSave(file) {
   if (running.has(file.fileId)) running.get(file.fileId)?.abort();
-  else save(client, file);
+  else save(file);
 }
 
 /** @param {(fileId: string) => boolean} isMeant */

@@ -1,34 +1,33 @@
 // The images of messages, as blob URLs. An <img> cannot send the user's token, so they are fetched.
 import { essenceOf } from './media_types.js';
-import { TaskQueue } from '../lib/task_queue.js';
 
 /** @typedef {import('../raftogram.js').StoredFile} StoredFile */
-/** @typedef {{url: string, loaded: Promise<string>, controller: AbortController, bytes: number, users: number}} Entry */
+/** @typedef {{url: string, blob: Blob, width: number, height: number}} Loaded */
+/** @typedef {{image?: Loaded, loaded: Promise<Loaded>, controller: AbortController, users: number}} Entry */
 
 // A browser runs no script in these, even if their URL is opened and the bytes are something else.
 const TYPES = ['image/png', 'image/jpeg', 'image/gif', 'image/webp'];
-const PREVIEW_BYTES_MAX = 10 * 1024 * 1024; // a larger image is loaded only on request
+export const UNASKED_BYTES_MAX = 10 * 1024 * 1024; // a larger original is loaded only on request
 const PIXELS_MAX = 64e6; // a small file can take gigabytes when it is decoded
 const UNUSED_BYTES_MAX = 32 * 1024 * 1024;
 const UNUSED_IMAGES_MAX = 100;
-const OWN_BYTES_MAX = 128 * 1024 * 1024;
-const OWN_IMAGES_MAX = 100;
 const TRIM_PAUSE_MS = 300; // a message that is drawn again keeps its download
 
 /** @param {{contentType: string}} file */
 export const isImage = (file) => TYPES.includes(essenceOf(file));
 
 /** @param {{contentType: string, size: string | number}} file */
-export const isPreviewed = (file) => isImage(file) && Number(file.size) <= PREVIEW_BYTES_MAX;
+export const isPreviewed = (file) => isImage(file) && Number(file.size) <= UNASKED_BYTES_MAX;
 
 export class NotShowable extends Error {}
 
 /**
- * Resolves to a URL that the caller must revoke. Rejects with NotShowable.
+ * The caller must revoke the URL. Rejects with NotShowable.
  * @param {Blob} blob
  * @param {string} contentType
+ * @returns {Promise<Loaded>}
  */
-export async function imageUrl(blob, contentType) {
+async function openImage(blob, contentType) {
   if (!isImage({ contentType })) throw new NotShowable();
   const image = new Image();
   image.src = URL.createObjectURL(blob.slice(0, blob.size, essenceOf({ contentType })));
@@ -36,35 +35,50 @@ export async function imageUrl(blob, contentType) {
     image.onload = done;
     image.onerror = done;
   });
-  const pixels = image.naturalWidth * image.naturalHeight;
-  if (pixels > 0 && pixels <= PIXELS_MAX) return image.src;
+  const { src: url, naturalWidth: width, naturalHeight: height } = image;
+  if (width * height > 0 && width * height <= PIXELS_MAX) return { url, blob, width, height };
   URL.revokeObjectURL(image.src);
   throw new NotShowable();
 }
 
+/** @type {(blob: Blob, contentType: string) => Promise<string>} */
+export const imageUrl = async (blob, contentType) => (await openImage(blob, contentType)).url;
+
+/**
+ * Browsers tell the formats in TYPES apart by their bytes.
+ * @param {Blob} blob
+ */
+export async function isShowable(blob) {
+  const url = await imageUrl(blob, TYPES[0]).catch(() => '');
+  URL.revokeObjectURL(url);
+  return url !== '';
+}
+
 export class ImageCache {
   #download;
-  #queue = new TaskQueue(3);
   /** @type {Map<string, Entry>} by file id, the least recently used first */
   #entries = new Map();
-  /** @type {Map<string, Blob>} what the user has uploaded, the oldest first */
-  #own = new Map();
   #trimTimer = 0;
 
-  /** @param {(fileId: string, signal: AbortSignal) => Promise<Blob>} download */
+  /** @param {(file: StoredFile, signal: AbortSignal) => Promise<Blob>} download */
   constructor(download) { this.#download = download; }
 
   /**
    * Empty if the image is not loaded.
    * @param {string} fileId
    */
-  urlOf(fileId) { return this.#entries.get(fileId)?.url ?? ''; }
+  urlOf(fileId) { return this.#entries.get(fileId)?.image?.url ?? ''; }
+
+  /** @param {string} fileId */
+  blobOf(fileId) { return this.#entries.get(fileId)?.image?.blob; }
 
   /**
-   * Loads an image. Its URL stays valid until `release` is called, once.
+   * Loads an image. Its URL stays valid until `signal`.
    * @param {StoredFile} file
+   * @param {AbortSignal} signal
    */
-  use(file) {
+  hold(file, signal) {
+    signal.throwIfAborted();
     const entry = this.#entries.get(file.fileId) ?? this.#load(file);
     this.#entries.delete(file.fileId);
     this.#entries.set(file.fileId, entry);
@@ -73,53 +87,38 @@ export class ImageCache {
       entry.users -= 1;
       if (this.#trimTimer === 0) this.#trimTimer = setTimeout(() => this.#trim(), TRIM_PAUSE_MS);
     };
-    return { loaded: entry.loaded, release };
-  }
-
-  /**
-   * Takes the bytes of an image that the user has uploaded, which is then not downloaded.
-   * @param {string} fileId
-   * @param {Blob} blob
-   */
-  put(fileId, blob) {
-    this.#own.set(fileId, blob);
-    let bytes = 0;
-    for (const [i, [id, { size }]] of [...this.#own].reverse().entries()) {
-      bytes += size;
-      if (bytes > OWN_BYTES_MAX || i >= OWN_IMAGES_MAX) this.#own.delete(id);
-    }
+    signal.addEventListener('abort', release);
+    entry.loaded.catch(() => {
+      signal.removeEventListener('abort', release);
+      if (!signal.aborted) release();
+    });
+    return entry.loaded;
   }
 
   /** @param {(fileId: string) => boolean} isMeant */
   drop(isMeant) {
-    for (const fileId of this.#own.keys()) if (isMeant(fileId)) this.#own.delete(fileId);
-    this.#evict(isMeant);
-  }
-
-  /** @param {(fileId: string) => boolean} isMeant */
-  #evict(isMeant) {
     for (const [fileId, entry] of this.#entries) {
       if (!isMeant(fileId)) continue;
       entry.controller.abort();
-      URL.revokeObjectURL(entry.url);
+      URL.revokeObjectURL(entry.image?.url ?? '');
       this.#entries.delete(fileId);
     }
   }
 
   /** @param {StoredFile} file */
-  #load({ fileId, contentType, size }) {
+  #load(file) {
     const controller = new AbortController();
     const { signal } = controller;
-    const loaded = this.#queue.run(signal, async () => {
-      const url = await imageUrl(this.#own.get(fileId) ?? await this.#download(fileId, signal), contentType);
-      if (signal.aborted) URL.revokeObjectURL(url);
+    const loaded = this.#download(file, signal).then(async (blob) => {
+      const image = await openImage(blob, file.contentType);
+      if (signal.aborted) URL.revokeObjectURL(image.url);
       signal.throwIfAborted();
-      entry.url = url;
-      return url;
+      entry.image = image;
+      return image;
     });
-    loaded.catch((error) => { if (!signal.aborted && !(error instanceof NotShowable)) this.#entries.delete(fileId); });
+    loaded.catch((error) => { if (!signal.aborted && !(error instanceof NotShowable)) this.#entries.delete(file.fileId); });
     /** @type {Entry} */
-    const entry = { url: '', loaded, controller, bytes: Number(size), users: 0 };
+    const entry = { loaded, controller, users: 0 };
     return entry;
   }
 
@@ -128,11 +127,11 @@ export class ImageCache {
     this.#trimTimer = 0;
     const kept = new Set();
     let bytes = 0;
-    for (const [fileId, entry] of [...this.#entries].reverse()) {
-      if (entry.users > 0 || !entry.url || kept.size === UNUSED_IMAGES_MAX || bytes + entry.bytes > UNUSED_BYTES_MAX) continue;
-      bytes += entry.bytes;
+    for (const [fileId, { users, image }] of [...this.#entries].reverse()) {
+      if (users > 0 || !image || kept.size === UNUSED_IMAGES_MAX || bytes + image.blob.size > UNUSED_BYTES_MAX) continue;
+      bytes += image.blob.size;
       kept.add(fileId);
     }
-    this.#evict((fileId) => !kept.has(fileId) && this.#entries.get(fileId)?.users === 0);
+    this.drop((fileId) => !kept.has(fileId) && this.#entries.get(fileId)?.users === 0);
   }
 }

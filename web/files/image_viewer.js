@@ -1,11 +1,26 @@
-// The images of one message, large, in a dialog.
-import { saveButton } from './attachments.js';
+// The photos of a conversation, large, in a dialog.
+import { Album } from './album.js';
+import { canSharePhoto, exportPhoto, forgetFiles, saveButton } from './attachments.js';
+import { closeOnBack } from '../lib/back_step.js';
 import { icon, make, setText } from '../lib/dom.js';
 import { explainFileError, fileNameElement, plainName } from './file_words.js';
+import { byteCount, explain } from '../lib/format.js';
+import { button as textButton } from '../lib/forms.js';
 import { NotShowable } from './image_cache.js';
+import { images, isOriginal, LARGE_SIDE, OnlyOnRequest, retrying } from './previews.js';
+import { onSwipe } from './swipe.js';
 
 /** @typedef {import('../raftogram.js').StoredFile} StoredFile */
-/** @typedef {import('./image_cache.js').ImageCache} ImageCache */
+/** @typedef {import('../messages/timeline.js').Timeline} Timeline */
+/** @typedef {import('./image_cache.js').Loaded} Loaded */
+
+const SIZES = ['small', 'large', 'original'];
+const PINCHED_SCALE_MIN = 1.05;
+
+const isPinched = () => (window.visualViewport?.scale ?? 1) > PINCHED_SCALE_MIN;
+
+/** @type {(file: StoredFile, image: Loaded) => boolean} */
+const hasLargerPreview = (file, { blob, width, height }) => !isOriginal(file, blob) && [400, 800].includes(Math.max(width, height));
 
 /** @type {Viewer | null} */
 let current = null;
@@ -22,96 +37,190 @@ function iconButton(name, label, action, className = '') {
 }
 
 class Viewer {
-  #images;
-  #index = 0;
-  /** @type {ReturnType<ImageCache['use']> | null} */
-  #use = null;
+  #album;
+  #open = new AbortController();
+  #shown = new AbortController(); // ends with the current photo
+  #rank = -1; // of the size that is drawn
+  #wantsOriginal = false;
   #title = make('h2', { id: 'image-title' });
   #facts = make('div', { class: 'viewer-facts' });
-  #save = make('span');
+  #tools = make('span');
+  #close = iconButton('close', 'Close', () => this.close());
+  #previous = iconButton('back', 'Previous image', () => this.#step(-1));
+  #next = iconButton('back', 'Next image', () => this.#step(1), 'is-mirrored');
+  #zoom = make('button', { type: 'button', class: 'viewer-zoom', title: 'Actual size' });
   #stage = make('div', { class: 'viewer-stage' });
   #status = make('p', { class: 'viewer-status', role: 'status' });
-  #dialog = make('dialog', { id: 'image-dialog', class: 'viewer', 'aria-labelledby': 'image-title' });
+  #dialog = make('dialog', { id: 'image-dialog', class: 'viewer', 'aria-labelledby': 'image-title' },
+    make('div', { class: 'viewer-head' }, make('div', { class: 'file-text', 'aria-live': 'polite' }, this.#title, this.#facts), this.#tools, this.#close),
+    this.#stage, make('div', { class: 'viewer-foot' }, this.#previous, this.#status, this.#next));
 
   /**
-   * @param {ImageCache} images
-   * @param {StoredFile[]} files
-   * @param {number} index
+   * @param {HTMLElement} box
+   * @param {StoredFile} file
+   * @param {Timeline} [timeline]
    */
-  constructor(images, files, index) {
-    this.#images = images;
-    this.files = files;
-    const close = iconButton('close', 'Close', () => this.close());
-    close.autofocus = true;
-    const steps = files.length === 1 ? [] : [
-      iconButton('back', 'Previous image', () => this.#show(this.#index - 1)),
-      iconButton('back', 'Next image', () => this.#show(this.#index + 1), 'is-mirrored'),
-    ];
-    this.#dialog.append(make('div', { class: 'viewer-head' }, make('div', { class: 'file-text' }, this.#title, this.#facts), ...steps, this.#save, close),
-      this.#stage, this.#status);
-    this.#dialog.addEventListener('keydown', (/** @type {KeyboardEvent} */ { key }) => {
+  constructor(box, file, timeline) {
+    const { signal } = this.#open;
+    this.file = file;
+    this.#album = new Album(box, timeline, signal);
+    this.#close.autofocus = true;
+    this.#facts.setAttribute('aria-live', 'off');
+    this.#dialog.addEventListener('keydown', (/** @type {KeyboardEvent} */ { key, altKey, metaKey }) => {
       const step = { ArrowLeft: -1, ArrowRight: 1 }[key];
-      if (step && files.length > 1 && !this.#stage.querySelector('[aria-pressed="true"]')) this.#show(this.#index + step);
+      if (step && !altKey && !metaKey && !this.#isZoomed) this.#step(step);
     });
     this.#dialog.addEventListener('click', (/** @type {Event} */ { target }) => {
       if (target === this.#dialog || target === this.#stage) this.close();
     });
     this.#dialog.addEventListener('close', () => this.close());
+    this.#zoom.addEventListener('click', () => this.#keepingCenter(() => this.#setZoom(!this.#isZoomed)));
+    onSwipe(this.#stage, (step) => this.#step(step));
+    window.visualViewport?.addEventListener('resize', () => {
+      this.#setZoom(this.#isZoomed);
+      if (isPinched()) this.#loadOriginal();
+    }, { signal });
+    // The timeline reports only the files of the rows that it has drawn.
+    timeline?.addEventListener('change', () => forgetFiles(this.#album.takeGone()), { signal });
     document.body.append(this.#dialog);
-    this.#show(index);
+    this.#show(file, 0);
     this.#dialog.showModal();
+    closeOnBack(this.#dialog);
   }
 
   close() {
     this.#dialog.close();
     this.#dialog.remove();
-    this.#use?.release();
-    this.#use = null;
+    this.#open.abort();
+    this.#shown.abort();
     if (current === this) current = null;
   }
 
-  /** @param {number} index */
-  async #show(index) {
-    const { length } = this.files;
-    this.#index = (index + length) % length;
-    const file = this.files[this.#index];
-    const facts = make('span', { class: 'file-facts' });
-    if (this.#save.contains(document.activeElement) || this.#stage.contains(document.activeElement)) this.#save.nextSibling.focus();
-    this.#title.replaceChildren(fileNameElement(file.name));
-    this.#facts.replaceChildren(length > 1 ? `${this.#index + 1} of ${length} · ` : '', facts);
-    this.#save.replaceChildren(saveButton(iconButton('down', 'Download', () => {}), facts, file));
-    this.#stage.replaceChildren();
-    setText(this.#status, 'Loading…');
-    this.#use?.release();
-    const use = this.#images.use(file);
-    this.#use = use;
-    try {
-      const src = await use.loaded;
-      if (this.#use !== use) return;
-      const zoom = make('button', { type: 'button', class: 'viewer-zoom', 'aria-pressed': 'false', title: 'Actual size' },
-        make('img', { src, alt: plainName(file.name), draggable: 'false' }));
-      zoom.addEventListener('click', () => zoom.setAttribute('aria-pressed', String(zoom.getAttribute('aria-pressed') === 'false')));
-      this.#stage.replaceChildren(zoom);
-      setText(this.#status, '');
-    } catch (error) {
-      if (this.#use !== use) return;
-      setText(this.#status, error instanceof NotShowable ? 'This image is damaged or too large to show. You can download it.'
-        : `The image could not be loaded: ${explainFileError(error)}.`);
+  get #isZoomed() { return this.#zoom.getAttribute('aria-pressed') === 'true'; }
+
+  /** @param {boolean} isZoomed */
+  #setZoom(isZoomed) {
+    this.#zoom.setAttribute('aria-pressed', String(isZoomed));
+    this.#stage.classList.toggle('is-swipeable', !isZoomed && !isPinched());
+    if (isZoomed) this.#loadOriginal();
+  }
+
+  /** @param {() => void} resize */
+  #keepingCenter(resize) {
+    const stage = this.#stage;
+    const x = (stage.scrollLeft + stage.clientWidth / 2) / stage.scrollWidth;
+    const y = (stage.scrollTop + stage.clientHeight / 2) / stage.scrollHeight;
+    resize();
+    stage.scrollTo(x * stage.scrollWidth - stage.clientWidth / 2, y * stage.scrollHeight - stage.clientHeight / 2);
+  }
+
+  /** @param {number} step -1 or 1 */
+  async #step(step) {
+    const { signal } = this.#shown;
+    const which = step < 0 ? 'earlier' : 'later';
+    let problem = '';
+    if (!this.#album.beside(this.file, step)) {
+      setText(this.#status, `Looking for ${which} photos…`);
+      await this.#album.extend(step).catch((error) => { problem = `The ${which} messages could not be read: ${explain(error)}.`; });
+      if (signal.aborted) return;
     }
+    const file = this.#album.beside(this.file, step);
+    if (file) this.#show(file, step);
+    else setText(this.#status, problem || (this.#album.isComplete(step) ? `No ${which} photos.` : `For ${which} photos, scroll the conversation.`));
+    this.#offerSteps();
+  }
+
+  #offerSteps() {
+    for (const [button, step] of [[this.#previous, -1], [this.#next, 1]]) {
+      button.setAttribute('aria-disabled', String(!this.#album.beside(this.file, step) && this.#album.isComplete(step)));
+    }
+  }
+
+  /**
+   * @param {StoredFile} file
+   * @param {number} step that has led to it; 0 if the user has opened this very one
+   */
+  async #show(file, step) {
+    this.#shown.abort();
+    this.#shown = new AbortController();
+    const { signal } = this.#shown;
+    this.file = file;
+    this.#rank = -1;
+    this.#wantsOriginal = false;
+    const facts = make('span', { class: 'file-facts' });
+    if (this.#tools.contains(document.activeElement) || this.#stage.contains(document.activeElement)) this.#close.focus();
+    this.#title.replaceChildren(fileNameElement(file.name));
+    this.#facts.replaceChildren(facts);
+    this.#tools.replaceChildren(canSharePhoto(file) ? iconButton('share', 'Share', () => exportPhoto(file, 'Share')) : '',
+      saveButton(iconButton('down', 'Download', () => {}), facts, file));
+    this.#stage.replaceChildren();
+    this.#setZoom(false);
+    this.#offerSteps();
+    setText(this.#status, 'Loading…');
+    const small = await this.#load('small', () => (step === 0 ? this.#loadOriginal() : this.#offerOriginal()));
+    if (!small || signal.aborted) return;
+    const following = step !== 0 && this.#album.beside(file, step);
+    if (following) images.small.hold(following, signal);
+    if (hasLargerPreview(file, small)) this.#load('large');
+  }
+
+  #offerOriginal() {
+    setText(this.#status, '');
+    this.#stage.replaceChildren(textButton(`Load this image (${byteCount(Number(this.file.size))})`, () => {
+      this.#close.focus();
+      this.#stage.replaceChildren();
+      this.#loadOriginal();
+    }));
+  }
+
+  #loadOriginal() {
+    if (this.#wantsOriginal || SIZES[this.#rank] === 'original') return;
+    this.#wantsOriginal = true;
+    setText(this.#status, 'Loading the original…');
+    this.#load('original');
+  }
+
+  /**
+   * @param {keyof typeof images} size
+   * @param {() => void} [onTooLarge]
+   */
+  async #load(size, onTooLarge) {
+    const { file } = this;
+    const { signal } = this.#shown;
+    const image = await retrying(() => images[size].hold(file, signal), signal, (error) => {
+      if (size === 'large') return; // the small one stays
+      if (error instanceof OnlyOnRequest) onTooLarge?.();
+      else if (error instanceof NotShowable) setText(this.#status, 'This image is damaged or too large to show. You can download it.');
+      else setText(this.#status, `The image could not be loaded: ${explainFileError(error)}.`);
+    });
+    if (!image) return undefined;
+    const element = make('img', { src: image.url, alt: plainName(file.name), draggable: 'false' });
+    if (this.#rank >= 0) await element.decode().catch(() => {}); // or the stage would be blank meanwhile
+    const rank = SIZES.indexOf(isOriginal(file, image.blob) ? 'original' : size);
+    if (signal.aborted || rank <= this.#rank) return undefined;
+    if (this.#wantsOriginal ? SIZES[rank] === 'original' : size === 'small') setText(this.#status, '');
+    this.#rank = rank;
+    // A small preview takes the place that the large one will.
+    const factor = size === 'small' && hasLargerPreview(file, image) ? LARGE_SIDE / Math.max(image.width, image.height) : 1;
+    element.style.setProperty('--width', `${image.width * factor}px`);
+    element.style.setProperty('--ratio', String(image.width / image.height));
+    this.#keepingCenter(() => this.#zoom.replaceChildren(element));
+    if (!this.#zoom.isConnected) this.#stage.replaceChildren(this.#zoom);
+    return image;
   }
 }
 
 /**
- * @param {ImageCache} images
- * @param {StoredFile[]} files
- * @param {number} index of the one to begin with
+ * @param {HTMLElement} box that shows `file`
+ * @param {StoredFile} file
+ * @param {Timeline} [timeline]
  */
-export function openViewer(images, files, index) {
+export function openViewer(box, file, timeline) {
   current?.close();
-  current = new Viewer(images, files, index);
+  current = new Viewer(box, file, timeline);
 }
 
 /** @param {(fileId: string) => boolean} isMeant */
 export function closeViewer(isMeant) {
-  if (current?.files.some(({ fileId }) => isMeant(fileId))) current.close();
+  if (current && isMeant(current.file.fileId)) current.close();
 }

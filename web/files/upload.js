@@ -1,9 +1,9 @@
 // One file on its way to the cluster: its copy in the browser, and its upload, which is repeated until a node takes or
 // refuses it. Each tab has an Upload of the same record, and the one with the lease does the work.
 import { Status, isPassing } from '../raftogram.js';
-import { keepOwnImage } from './attachments.js';
 import { isImage } from './image_cache.js';
 import { withoutLocation } from './photo_location.js';
+import { keepOwnImage } from './previews.js';
 import { TaskQueue } from '../lib/task_queue.js';
 import { cut } from '../lib/text.js';
 

@@ -6,29 +6,29 @@ const PRESS_SLACK_PX = 10; // a finger that moves further scrolls
 const cannotHover = window.matchMedia('(hover: none)');
 
 /**
- * Links and images keep the browser's own menu.
+ * Links keep the browser's own menu.
  * @template Subject
  * @param {HTMLElement} root
  * @param {(target: Element) => Subject | undefined} subjectOf
- * @param {(subject: Subject) => void} onPress
+ * @param {(subject: Subject, target: Element) => void} onPress
  */
 export function onLongPress(root, subjectOf, onPress) {
-  /** @type {{subject: Subject, x: number, y: number, timer: number} | null} */
+  /** @type {{subject: Subject, target: Element, x: number, y: number, timer: number} | null} */
   let press = null;
   const cancel = () => {
     clearTimeout(press?.timer);
     press = null;
   };
   const complete = () => {
-    const subject = press?.subject;
+    const completed = press;
     cancel();
-    if (subject) onPress(subject);
+    if (completed) onPress(completed.subject, completed.target);
   };
   root.addEventListener('pointerdown', ({ target, pointerType, isPrimary, clientX: x, clientY: y }) => {
     cancel();
     if (!isPrimary || (pointerType === 'mouse' && !cannotHover.matches) || !(target instanceof Element)) return;
-    const subject = target.closest('a[target], img') ? undefined : subjectOf(target);
-    if (subject) press = { subject, x, y, timer: setTimeout(complete, PRESS_MS) };
+    const subject = target.closest('a[target]') ? undefined : subjectOf(target);
+    if (subject) press = { subject, target, x, y, timer: setTimeout(complete, PRESS_MS) };
   });
   root.addEventListener('pointermove', ({ clientX, clientY }) => {
     if (press && Math.hypot(clientX - press.x, clientY - press.y) > PRESS_SLACK_PX) cancel();

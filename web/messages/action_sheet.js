@@ -1,10 +1,11 @@
 // The actions of a message on a touch screen: a long press opens them as a sheet at the bottom of the screen.
+import { canSharePhoto } from '../files/attachments.js';
 import { icon, make } from '../lib/dom.js';
 import { attributedWords } from './message_view.js';
 import { nameElement } from '../people/names.js';
 import { authorOf } from '../lib/story.js';
 
-/** @typedef {{action?: string, reaction?: string}} Choice */
+/** @typedef {{action?: string, reaction?: string, verb?: 'Save' | 'Share'}} Choice `verb` is about the photo */
 
 const TOAST_MS = 1500;
 const QUICK_REACTIONS = ['👍', '❤️', '😂', '🎉', '👀'];
@@ -13,9 +14,10 @@ const QUICK_REACTIONS = ['👍', '❤️', '😂', '🎉', '👀'];
  * Offers what the row's own buttons do, with their names.
  * @param {import('./message_rows.js').Row} row
  * @param {import('./transcript.js').View} view
+ * @param {import('../raftogram.js').StoredFile} [photo] the one that was pressed
  * @returns {Promise<Choice | null>}
  */
-export function chooseAction({ element, thread }, view) {
+export function chooseAction({ element, thread }, view, photo) {
   const { message } = view;
   const dialog = make('dialog', { id: 'action-sheet', class: 'action-sheet', 'aria-label': 'Message actions', tabindex: '-1' });
   /** @type {Choice | null} */
@@ -36,6 +38,8 @@ export function chooseAction({ element, thread }, view) {
     make('p', { class: 'sheet-subject' }, nameElement(authorOf(message)), ' ', make('bdi', {}, attributedWords(view))),
     mayReact ? make('div', { class: 'sheet-reactions' }, ...QUICK_REACTIONS.map((reaction) => button({ reaction }, {}, reaction)),
       button({ action: 'react' }, { 'aria-label': 'React with another emoji' }, icon('react'))) : null,
+    photo ? button({ verb: 'Save' }, { class: 'sheet-item' }, icon('down'), 'Save photo') : null,
+    photo && canSharePhoto(photo) ? button({ verb: 'Share' }, { class: 'sheet-item' }, icon('share'), 'Share photo') : null,
     ...[...offered].map(([action, label]) => item(action, label)),
     message.text ? item('copy-text', 'Copy text', 'file') : null,
     thread > 0 ? null : item('jump', 'Jump to a date', 'calendar'),

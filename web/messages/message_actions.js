@@ -1,5 +1,6 @@
 // What can be done with a message, in the timeline and in a thread: the buttons in it, a long press, and keys
 // while the user has moved the focus to the message.
+import { browsePhotosOf, exportPhoto, photoAt } from '../files/attachments.js';
 import { isOfInputMethod } from '../lib/composition.js';
 import { confirmed } from '../lib/confirm.js';
 import { byId, make } from '../lib/dom.js';
@@ -90,7 +91,8 @@ export class MessageActions {
     const app = byId('app');
     app.addEventListener('click', (event) => this.#clicked(event));
     app.addEventListener('keydown', (event) => this.#pressed(event));
-    onLongPress(app, (target) => this.#rows.rowOf(target), (row) => withSheet((sheet) => this.#offer(row, sheet)));
+    onLongPress(app, (target) => this.#rows.rowOf(target), (row, target) => withSheet((sheet) => this.#offer(row, photoAt(target), sheet)));
+    browsePhotosOf(timeline);
     // Only the message with the focus has its buttons in the order of the Tab key.
     for (const [type, tabIndex] of [['focusin', 0], ['focusout', -1]]) {
       app.addEventListener(type, ({ target }) => {
@@ -190,12 +192,13 @@ export class MessageActions {
     });
   }
 
-  async #offer(row, { chooseAction, toast }) {
+  async #offer(row, photo, { chooseAction, toast }) {
     if (!this.#isCurrent(row) || !row.element.querySelector('.actions')) return;
     const { message } = viewOf(row);
-    const choice = await this.#asking(row, 'action-sheet', chooseAction(row, viewOf(row)));
+    const choice = await this.#asking(row, 'action-sheet', chooseAction(row, viewOf(row), photo));
     const copied = { copy: linkTo(row), 'copy-text': message.text }[choice?.action];
     if (copied) toast(await copyText(copied) ? 'Copied' : 'Not copied');
+    else if (choice?.verb) exportPhoto(photo, choice.verb);
     else if (choice?.reaction) this.#react(row, choice.reaction);
     else if (choice?.action) this.#run(choice.action, row);
   }

@@ -219,10 +219,10 @@ test('images load only near the screen, and few are kept beyond it', async () =>
 
   await page.evaluate(async (bytes) => {
     const { ImageCache } = await import('./files/image_cache.js');
-    window.cache = new ImageCache(async () => new Blob([new Uint8Array(bytes)]));
-    const uses = ['shown', 'old', 'b', 'c', 'd'].map((fileId) => window.cache.use({ fileId, contentType: 'image/gif', size: 10 << 20 }));
-    await Promise.all(uses.map(({ loaded }) => loaded));
-    for (const { release } of uses.slice(1)) release();
+    window.cache = new ImageCache(async () => new Blob([new Uint8Array(bytes), new Uint8Array(10 << 20)]));
+    const [staying, leaving] = [new AbortController(), new AbortController()];
+    await Promise.all(['shown', 'old', 'b', 'c', 'd'].map((fileId, i) => window.cache.hold({ fileId, contentType: 'image/gif' }, (i ? leaving : staying).signal)));
+    leaving.abort();
   }, [...PIXEL]);
   await until('an eviction', () => page.evaluate(() => window.cache.urlOf('old') === ''));
   assert.ok(await page.evaluate(() => ['shown', 'b', 'c', 'd'].every((fileId) => window.cache.urlOf(fileId))));
