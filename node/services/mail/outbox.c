@@ -14,6 +14,7 @@
 #include "services/mail/proposals.h"
 #include "services/mail/reports.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #define POLL_NS NS_PER_S
@@ -296,6 +297,19 @@ static void settle(struct mail_state *state, const struct mail_owed *owed)
 
 static void take_over(struct mail_state *state, const struct mail_owed *owed, uint64_t now_ms)
 {
+    const bool is_notice = owed->text.size > 0;
+    const uint64_t end_ms =
+        owed->created_ms + (is_notice ? MAIL_NOTICE_SENDING_MS : MAIL_RESET_SENDING_MS);
+    /* This comes first, because an expired link may be gone, and would look revoked. */
+    if (now_ms >= end_ms) {
+        char user_id[MAIL_USER_ID_BYTES_MAX + 1];
+        (void)snprintf(user_id, sizeof(user_id), "%.*s", (int)owed->user_id.size,
+                       (const char *)owed->user_id.data);
+        mail_report_given_up(state, is_notice ? "notice" : "reset", user_id,
+                             "its time ran out before a node could resume it");
+        settle(state, owed);
+        return;
+    }
     struct auth_secret code;
     struct mail *mail = NULL;
     if (auth_create_secret(AUTH_INVITE_PREFIX, &code) != 0) {
@@ -306,15 +320,6 @@ static void take_over(struct mail_state *state, const struct mail_owed *owed, ui
         settle(state, owed);
     }
     if (rc != 0) {
-        return;
-    }
-    const uint64_t end_ms =
-        owed->created_ms + (owed->text.size > 0 ? MAIL_NOTICE_SENDING_MS : MAIL_RESET_SENDING_MS);
-    if (now_ms >= end_ms) {
-        mail_report_given_up(state, mail->purpose, mail->user_id,
-                             "its time ran out before a node could resume it");
-        settle(state, owed);
-        mail_destroy(mail);
         return;
     }
     mail->deadline_ns = clock_monotonic_ns(clock_system()) + (end_ms - now_ms) * NS_PER_MS;

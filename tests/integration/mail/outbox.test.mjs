@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Team, bearer } from '../lib/accounts.mjs';
+import { DAY_MS, setClock } from '../lib/clock.mjs';
 import { until } from '../lib/cluster.mjs';
 import { exchange } from '../lib/http.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
@@ -87,6 +88,34 @@ describe('unsent resets and notices', { ...needsRelay(), concurrency: true }, ()
     await until('an empty queue', async () => /^raftogram_mail_queued 0/m.test((await exchange(node, '/metrics', { headers: team.root })).bytes));
     await relay.next(at('slow2'));
     assert.deepEqual(['ann', 'slow1', 'slow2'].map((id) => relay.to(at(id)).length), [2, 1, 2]);
+  });
+
+  test('a reset whose time ran out while its node was down is reported once, even if its link is gone', async (t) => {
+    const { relay, team: { cluster, root }, node, call, request } = await open(t, { size: 1 }, ['ann', 'bob']);
+    const restart = async (days, extra) => {
+      await cluster.stopNode(0);
+      setClock(node, days * DAY_MS);
+      cluster.extra = extra;
+      cluster.writeConfigs();
+      await cluster.ready(cluster.startNode(0));
+    };
+    const givenUp = (last) => until(`the report about ${last}`, async () => {
+      const ids = (await call(root, 'GetMailStatus')).failures.filter(({ error }) => error.startsWith('given up: its time')).map(({ userId }) => userId);
+      return ids.includes(last) && ids;
+    }, { every: 250 });
+    const withMail = cluster.extra;
+    await relay.rule(DEFER);
+    await request('ann');
+    await restart(1, (...args) => withMail(...args).replace(relay.url, ''));
+    await call({}, 'Login', { userId: 'ann', password: PASSWORD }); // removes her expired link
+    await restart(1, withMail);
+    await givenUp('ann');
+
+    await request('bob');
+    await restart(2, withMail);
+    assert.deepEqual(await givenUp('bob'), ['bob', 'ann']);
+    await cluster.stopNode(0);
+    assert.deepEqual(node.process.events('mail_given_up').map(({ user }) => user), ['bob']);
   });
 
   test('before format 12, a mail that is given up says so', async (t) => {
