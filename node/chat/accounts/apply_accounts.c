@@ -756,8 +756,8 @@ static enum command_outcome set_disabled(struct step *step, bool is_disabled)
         if (is_disabled && has_flag(&after, ACCOUNT_IS_EXTERNAL) &&
             records_has_address_indexes(&step->records)) {
             /* A stolen session may have confirmed the address. It stays, to keep a leaver out. */
+            after.flags |= account_has_proven_email(&after) ? ACCOUNT_NEEDS_EMAIL_PROOF : 0;
             after.flags &= ~(uint64_t)ACCOUNT_HAS_PROVEN_EMAIL;
-            after.flags |= ACCOUNT_NEEDS_EMAIL_PROOF;
             after.password_index = step->records.index; /* ends a pending code */
         }
         update_account(step, &after);

@@ -214,7 +214,7 @@ static enum known look_up(struct dispatch *dispatch, const struct auth_profile *
     enum known known = KNOWN_NOT;
     if (rc == 0) {
         /* Disabling withdraws the proof, and the provider may renew it. */
-        const bool was_proven = account.email.size > 0 && account.identities.size == 0;
+        const bool was_proven = (account.flags & ACCOUNT_NEEDS_EMAIL_PROOF) != 0;
         known = was_proven || account_has_proven_email(&account) ? KNOWN_WITH_EMAIL
                                                                  : KNOWN_WITHOUT_EMAIL;
     }

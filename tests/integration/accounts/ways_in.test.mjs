@@ -367,6 +367,17 @@ describe('ways in', needsRelay(), () => {
     assert.match((await browser.finish(withoutEmail(await browser.begin()), claims)).error, /needs your mail address/);
   });
 
+  test('after disabling, the added scope confirms the address of a linked account only if it was confirmed', async () => {
+    for (const isMailed of [true, false]) {
+      const person = somebody();
+      const { userId, email } = person;
+      await enter(person, isMailed);
+      await admin('LinkIdentity', { userId, subject: userId });
+      for (const isDisabled of [true, false, true, false]) await admin('SetDisabled', { userId, isDisabled });
+      assert.equal((await signOnAs(userId, { email, email_verified: true })).user.isEmailConfirmed, isMailed);
+    }
+  });
+
   test('with the default scopes, the scope email is added, and a newcomer cannot withhold it', async () => {
     oidc = 'label: Default';
     provider.metadata = { scopes_supported: ['openid', 'profile', 'email'] };
