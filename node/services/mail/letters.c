@@ -142,7 +142,9 @@ struct mail *letter_confirm(struct dispatch *dispatch, const char *user_id, stru
                        "your mail there.",
                        mail->to, user_id);
     mail_add_button(mail, "Confirm this address", buf_text(&letter.url));
-    mail_add_note(mail, "The link works for a day. If this is not your account, ignore this mail.",
+    mail_add_note(mail,
+                  "The link works for a day. With single sign-on, open it before you log out or "
+                  "log in again. If this is not your account, ignore this mail.",
                   NULL, NULL);
     return end(&letter);
 }
