@@ -108,4 +108,16 @@ describe('mail and single sign-on', needsRelay(), () => {
     await page.getByRole('button', { name: 'Confirm address' }).click();
     await page.getByText('later@x.test is now the address of ann').waitFor();
   });
+
+  test('a dismissed prompt stays away until the address changes', async () => {
+    await page.goto('about:blank');
+    await page.goto(team.url);
+    await page.locator('#address-prompt', { hasText: 'later@x.test' }).getByRole('button', { name: 'Not now' }).click();
+    await page.reload();
+    await page.locator('#address-prompt[hidden]', { hasText: 'later@x.test' }).waitFor({ state: 'attached' });
+    await page.evaluate(async () => (await window.importApp()).client.call('SetEmail', { email: 'other@x.test' }));
+    await root.call('ConfirmEmail', { code: /#confirm=(\S+)/.exec((await relay.next('other@x.test')).text)[1] });
+    await page.reload();
+    await page.locator('#address-prompt', { hasText: 'are mailed to other@x.test' }).waitFor();
+  });
 });
