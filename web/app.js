@@ -42,6 +42,7 @@ import { ReadMarks } from './channels/read_marks.js';
 import { references } from './references.js';
 import { SearchControls } from './search/search_controls.js';
 import { alertAbout, clearAlerts } from './compose/send_alerts.js';
+import { watchShares } from './share/shares.js';
 import { Sidebar } from './channels/sidebar.js';
 import { isMemberChange, threads } from './lib/story.js';
 import { whileLoading } from './lib/stand_in.js';
@@ -787,6 +788,7 @@ async function keepFiles() {
 window.addEventListener('load', keepFiles);
 firstHello.then(loadAllWhenActive);
 watchVersion(client);
+watchShares(composer);
 followViewport();
 login.start(client);
 themeChanged();

@@ -4,7 +4,7 @@
 const CACHE = 'raftogram';
 const PATIENCE_MS = 3000; // for the node, if the file is kept
 const ROOT = new URL('./', self.location.href).href;
-const FOLDERS = 'accounts|admin|admin_events|apps|attention|backups|channels|cluster|compose|files|groups|guests|lib|mail|make_private|markup|messages|notifications|organization|people|policy|push|renewal|search|second_factor|store|trash|vendor';
+const FOLDERS = 'accounts|admin|admin_events|apps|attention|backups|channels|cluster|compose|files|groups|guests|lib|mail|make_private|markup|messages|notifications|organization|people|policy|push|renewal|search|second_factor|share|store|trash|vendor';
 const FILE = new RegExp(String.raw`^((${FOLDERS}|static-\w+)/[\w./-]+\.(js|css|json|svg)|[\w-]+\.(js|css|svg|webmanifest))?$`); // below ROOT
 const NAMED_FILE = /['"](\.\.?\/[\w./-]+\.(?:js|css|json))['"]/g; // in a script
 const START_FILE = /static-\w+\/[\w.-]+/g; // in the document
@@ -23,7 +23,7 @@ const isDown = ({ status }) => status >= 500 || status === 408 || status === 429
 const isFile = ({ ok, redirected, headers }) => ok && !redirected && !headers.get('content-type')?.startsWith('text/html');
 const after = (ms, value) => new Promise((done) => { setTimeout(done, ms, value); });
 
-self.importScripts('./push/sounded.js', './push/worker.js');
+self.importScripts('./push/sounded.js', './push/worker.js', './share/worker.js');
 
 self.addEventListener('install', () => self.skipWaiting());
 self.addEventListener('activate', (event) => event.waitUntil(self.clients.claim()));

@@ -164,6 +164,8 @@ void answer_drop(struct http_frontend *frontend, struct answer *answer);
 void answer_finish(struct answer *answer);
 /* Sets the body to an error as JSON: {"error": message}. */
 void answer_error(struct answer *answer, int status, const char *message);
+/* A small page for a person. Neither text is escaped. */
+void answer_notice(int status, const char *title, const char *html, struct answer *answer);
 
 /* Returns the answer's body. */
 struct bytes answer_content(const struct answer *answer);
@@ -199,6 +201,7 @@ struct route {
      * is for everybody. */
     bool is_for_callers;
     bool checks_method; /* else it gets only GET and HEAD */
+    bool discards_body; /* a browser shows the response only after it has sent all of it */
     void (*serve)(struct http_frontend *frontend, const struct request *request,
                   struct answer *answer);
     /* In place of `serve`. Returns true if the response comes later. */
@@ -233,6 +236,9 @@ bool serve_sign_on_connect(const struct request *request, struct answer *answer)
 bool serve_sign_on_callback(const struct request *request, struct answer *answer);
 /* The link in mail about missed messages: unsubscribe.c. */
 bool serve_unsubscribe(const struct request *request, struct answer *answer);
+/* A share that no service worker has taken: share_target.c. */
+void serve_share_target(struct http_frontend *frontend, const struct request *request,
+                        struct answer *answer);
 /* mcp_route.c, if the build has that frontend. */
 bool accept_mcp(const struct request *request, struct answer *answer);
 bool serve_mcp(const struct request *request, struct answer *answer);

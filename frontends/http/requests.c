@@ -298,10 +298,10 @@ static size_t body_bytes_max(const struct request *request, struct answer *answe
     if (slack_route_has_path(request->path)) {
         return slack_route_accept_body(request);
     }
-    if (strcmp(request->path, FILES_PATH) == 0) {
+    const struct route *route = route_find(request->path);
+    if (strcmp(request->path, FILES_PATH) == 0 || (route != NULL && route->discards_body)) {
         return HTTP1_STREAMED;
     }
-    const struct route *route = route_find(request->path);
     if (route != NULL && route->accept_body != NULL) {
         bool is_accepted = !request->is_over && !identity_is_missing(session) &&
                            route->accept_body(request, answer);

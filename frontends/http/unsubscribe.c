@@ -21,39 +21,23 @@ struct unsubscribe_call {
     int code; /* of the status */
 };
 
-static void show(int status, const char *title, const char *html, struct answer *answer)
-{
-    answer->status = status;
-    answer->content_type = "text/html; charset=utf-8";
-    buf_append_text(&answer->fields,
-                    "content-security-policy: default-src 'none'; style-src 'unsafe-inline'; "
-                    "base-uri 'none'; form-action 'self'; frame-ancestors 'none'\r\n"
-                    "referrer-policy: no-referrer\r\n");
-    buf_printf(&answer->body,
-               "<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\">"
-               "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">"
-               "<meta name=\"color-scheme\" content=\"light dark\"><title>%s</title><style>"
-               "main{font:1rem/1.5 system-ui,sans-serif;max-width:28rem;margin:15vh auto;"
-               "padding:0 1rem}h1{font-size:1.4rem}button{font:inherit;padding:.5rem 1.25rem}"
-               "</style><main><h1>%s</h1>%s</main></html>\n",
-               title, title, html);
-}
-
 static void show_result(int code, struct answer *answer)
 {
     if (code == DISPATCH_OK) {
-        show(200, "You are unsubscribed",
-             "<p>You will get no more mail about missed messages. You can turn it on again "
-             "in " SETTINGS ".</p>",
-             answer);
+        answer_notice(
+            200, "You are unsubscribed",
+            "<p>You will get no more mail about missed messages. You can turn it on again "
+            "in " SETTINGS ".</p>",
+            answer);
     } else if (code == DISPATCH_PERMISSION_DENIED || code == DISPATCH_FAILED_PRECONDITION) {
-        show(403, "This link does not work",
-             "<p>It is incomplete or too old, or the account has another address now. You can turn "
-             "off mail in " SETTINGS ".</p>",
-             answer);
+        answer_notice(
+            403, "This link does not work",
+            "<p>It is incomplete or too old, or the account has another address now. You can turn "
+            "off mail in " SETTINGS ".</p>",
+            answer);
     } else {
-        show(503, "Please try again", "<p>The server cannot save this right now.</p>" BUTTON,
-             answer);
+        answer_notice(503, "Please try again",
+                      "<p>The server cannot save this right now.</p>" BUTTON, answer);
     }
 }
 
@@ -131,8 +115,8 @@ bool serve_unsubscribe(const struct request *request, struct answer *answer)
         return submit(request, answer);
     }
     if (request->head->method == HTTP_METHOD_GET || request->head->method == HTTP_METHOD_HEAD) {
-        show(200, "Unsubscribe", "<p>Stop getting mail about messages that you miss?</p>" BUTTON,
-             answer);
+        answer_notice(200, "Unsubscribe",
+                      "<p>Stop getting mail about messages that you miss?</p>" BUTTON, answer);
     } else {
         answer_error(answer, 405, "only GET, HEAD and POST are served here");
         answer->allow = "GET, HEAD, POST";

@@ -23,7 +23,7 @@ LAYERS = [
     {"admin_events", "groups", "guests", "mail", "make_private", "notifications", "organization", "policy",
      "renewal", "second_factor", "trash"},
     {"messages"},
-    {"compose", "search"},
+    {"compose", "search", "share"},
     {"accounts"},
     {"apps", "channels"},
     {"admin", "attention"},

@@ -4,6 +4,7 @@ import { memory } from '../lib/memory.js';
 import { OutboxStore } from '../compose/outbox_store.js';
 import { forgetRegistration, showBadge, unsubscribe } from '../push/push.js';
 import { loadSession, removeSession, saveSession, tabNotes } from './session.js';
+import { eraseShares } from '../share/shares.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('./session.js').Session} Session */
@@ -49,7 +50,7 @@ async function erase(subject) {
   memory.erase(subject);
   tabNotes.set('erased', 'yes');
   window.history.replaceState(null, '', window.location.pathname); // the fragment names a channel
-  await Promise.all([OutboxStore.erase(subject), forgetRegistration()]); // the tab may be closed before it reloads
+  await Promise.all([OutboxStore.erase(subject), forgetRegistration(), eraseShares(subject !== undefined)]); // the tab may be closed before it reloads
 }
 
 /**

@@ -38,11 +38,11 @@ export function chooseAction({ element, thread }, view, photo) {
     make('p', { class: 'sheet-subject' }, nameElement(authorOf(message)), ' ', make('bdi', {}, attributedWords(view))),
     mayReact ? make('div', { class: 'sheet-reactions' }, ...QUICK_REACTIONS.map((reaction) => button({ reaction }, {}, reaction)),
       button({ action: 'react' }, { 'aria-label': 'React with another emoji' }, icon('react'))) : null,
-    photo ? button({ verb: 'Save' }, { class: 'sheet-item' }, icon('down'), 'Save photo') : null,
-    photo && canSharePhoto(photo) ? button({ verb: 'Share' }, { class: 'sheet-item' }, icon('share'), 'Share photo') : null,
+    photo ? make('div', { class: 'sheet-pair' }, button({ verb: 'Save' }, { class: 'sheet-item' }, icon('down'), 'Save photo'),
+      canSharePhoto(photo) ? button({ verb: 'Share' }, { class: 'sheet-item' }, icon('share'), 'Share photo') : null) : null,
     ...[...offered].map(([action, label]) => item(action, label)),
     message.text ? item('copy-text', 'Copy text', 'file') : null,
-    thread > 0 ? null : item('jump', 'Jump to a date', 'calendar'),
+    thread > 0 || photo ? null : item('jump', 'Jump to a date', 'calendar'),
     mayDelete ? item('delete', 'Delete') : null,
     button({}, { class: 'sheet-item' }, icon('close'), 'Cancel')));
   // Lifting the finger that opened the sheet may click on it. A click by keyboard has no `detail`.
