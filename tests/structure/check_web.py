@@ -27,6 +27,7 @@ LAYERS = [
     {"accounts"},
     {"apps", "channels"},
     {"admin", "attention"},
+    {"shell"},
 ]
 LEVELS = {part: level for level, parts in enumerate(LAYERS) for part in parts}
 

@@ -9,6 +9,7 @@ import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
 import { Renewal } from '../renewal/renewal.js';
 import { loadSession, saveSession, tabNotes, watchSession } from './session.js';
+import { session as known, tab } from '../store/state.js';
 
 const withIdentityDialog = onDemand(() => import('./identity_dialog.js'));
 
@@ -51,10 +52,8 @@ function rank(pattern, name) {
 }
 
 export class Login {
-  #onChange;
   #onLock;
   #client = null;
-  #identity = null; // {subject, roles, expiresUnixMs, grants}; null: nobody asks, or not logged in yet
   #session = null; // the one that this page uses
   #isEnding = false; // the page is about to reload
   #asked = null; // the promise of a token that the user is asked for
@@ -64,8 +63,7 @@ export class Login {
   #renewal = null;
 
   // onLock(): the chat must not be readable until the next learn().
-  constructor({ onChange, onLock }) {
-    this.#onChange = onChange;
+  constructor({ onLock }) {
     this.#onLock = onLock;
     const session = kept() ? null : loadSession();
     const previousUserId = tabNotes.take('sessionUser');
@@ -88,7 +86,7 @@ export class Login {
   get sessionUserId() { return this.#session?.userId === memory.subject ? memory.subject : ''; }
 
   // That session; null: none, or no node has accepted it yet.
-  get session() { return this.#session?.userId === this.subject ? this.#session : null; }
+  get session() { return tab.isIdentified && this.#session?.userId === this.subject ? this.#session : null; }
 
   // The option of connect().
   getToken = async (wanted, rejectedToken) => {
@@ -182,7 +180,7 @@ export class Login {
   #use(session) {
     this.#session = session;
     tabNotes.set('sessionUser', session.userId);
-    if (!this.#identity) memory.subject = session.userId; // otherwise once a node has confirmed it
+    if (!tab.isIdentified) memory.subject = session.userId; // otherwise once a node has confirmed it
   }
 
   #sessionChanged(reason) {
@@ -190,7 +188,7 @@ export class Login {
     const session = loadSession();
     if (this.#session) {
       if (session?.token !== this.#session.token) this.#end(leaveSession, reason);
-    } else if (session && (this.#asked || (!this.#identity && !kept()))) {
+    } else if (session && (this.#asked || (!tab.isIdentified && !kept()))) {
       keep('');
       this.#use(session);
       if (this.#asked && !hasPendingLink()) this.#screen.close();
@@ -209,7 +207,9 @@ export class Login {
 
   // What a node says of the user; for the event `identity` of the client.
   learn(identity) {
-    this.#identity = identity;
+    known.identity = identity;
+    tab.isIdentified = true;
+    tab.confirmations += 1;
     this.#refusals = 0;
     if (!identity.subject) {
       memory.hasAccounts = false;
@@ -217,11 +217,12 @@ export class Login {
     }
     this.#screen.close();
     if (this.session) this.#renewal.check(identity.subject);
-    this.#onChange();
   }
 
   // All configured roles by name, for admins only. A node of an earlier release does not tell their permissions.
   get allRoles() { return new Map((this.#identity?.allRoles ?? []).map((name) => [name, this.#identity.roleGrants?.[name]])); }
+
+  get #identity() { return /** @type {any} */ (known.identity); }
 
   get subject() { return this.#identity?.subject ?? ''; }
 

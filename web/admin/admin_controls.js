@@ -1,6 +1,8 @@
 // Connects the admin's area to its buttons and to the login. The area itself loads on demand.
 import { mail } from '../mail/mail.js';
 import { onDemand } from '../lib/on_demand.js';
+import { watch } from '../store/effects.js';
+import { session } from '../store/state.js';
 
 const withAdminDialog = onDemand(() => import('./admin_dialog.js'),
   { sheet: [new URL('../lib/dialogs.css', import.meta.url), new URL('./admin.css', import.meta.url), new URL('../apps/app_sections.css', import.meta.url)] });
@@ -17,12 +19,13 @@ export class AdminControls {
     this.#parts = parts;
     document.getElementById('admin-button')?.addEventListener('click', () => this.#show(parts.health.sign ? 'Servers' : 'People'));
     for (const id of INVITE_BUTTONS) document.getElementById(id)?.addEventListener('click', () => this.#show('Invite'));
+    watch(() => [session.identity, session.hello], () => this.#offer());
   }
 
   /** @param {string} permission of the scope `cluster` */
   #allows = (permission) => {
-    const { client, login } = this.#parts;
-    return login.subject !== '' && login.allowsOnCluster(permission) && (permission !== 'users' || client.hello?.hasAccounts === true);
+    const { login } = this.#parts;
+    return login.subject !== '' && login.allowsOnCluster(permission) && (permission !== 'users' || session.hello?.hasAccounts === true);
   };
 
   /** @param {string} first */
@@ -35,7 +38,7 @@ export class AdminControls {
     });
   }
 
-  loginChanged() {
+  #offer() {
     const hasArea = ['users', 'status'].some(this.#allows);
     document.getElementById('admin-button')?.toggleAttribute('hidden', !hasArea);
     for (const id of INVITE_BUTTONS) document.getElementById(id)?.toggleAttribute('hidden', !this.#allows('users'));

@@ -3,6 +3,8 @@ import { backupsSection } from '../backups/backups_section.js';
 import { make, setText } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { section } from '../lib/tabbed_dialog.js';
+import { afterChange } from '../store/effects.js';
+import { session, tab } from '../store/state.js';
 
 /** @param {import('../cluster/cluster_health.js').Server} server */
 function rowOf({ nodeId, isDown, isVoter, isReplica }) {
@@ -18,13 +20,12 @@ export function serversTab(admin) {
   const list = make('ul', { class: 'rows', id: 'server-list' });
   const backups = backupsSection(admin);
   const render = () => {
-    backups.render(health.backups);
-    setText(summary, health.current?.text ?? 'Waiting for the server to respond…');
-    summary.className = health.current?.sign ? 'part-news' : 'part-note';
-    list.replaceChildren(...health.current?.servers.map(rowOf) ?? []);
+    backups.render(tab.backups);
+    setText(summary, tab.health?.text ?? 'Waiting for the server to respond…');
+    summary.className = tab.health?.sign ? 'part-news' : 'part-note';
+    list.replaceChildren(...tab.health?.servers.map(rowOf) ?? []);
   };
-  const follow = () => (list.isConnected ? render() : health.removeEventListener('change', follow));
-  health.addEventListener('change', follow);
+  const stop = afterChange(() => [tab.health, tab.backups, session.identity], () => (list.isConnected ? render() : stop()));
   render();
   health.poll();
   return [section('Your servers', '', summary, make('div', { class: 'token-list' }, list), button('Technical details', showCluster)), backups.element];

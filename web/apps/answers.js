@@ -6,6 +6,7 @@ import { isGuest } from '../guests/guests.js';
 import { memory } from '../lib/memory.js';
 import { Story, isPlain } from '../lib/story.js';
 import { DAY_MS } from '../lib/times.js';
+import { afterChange } from '../store/effects.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
 /**
@@ -50,7 +51,7 @@ export class Answers {
   constructor(client, onRead) {
     this.#client = client;
     this.#onRead = onRead;
-    directory.onChange(() => this.#followBots());
+    afterChange(() => directory.version, () => this.#followBots());
   }
 
   /** @param {string} channelId */

@@ -6,6 +6,7 @@ import { Buttons } from './buttons.js';
 import { perFrame } from '../lib/dom.js';
 import { Interactions } from './interactions.js';
 import { botButtons } from '../messages/message_view.js';
+import { afterChange } from '../store/effects.js';
 
 /**
  * @typedef {object} Parts
@@ -38,13 +39,11 @@ export class Apps {
     const rows = new AnswerRows(timeline, this.#answers, interactions);
     timeline.asidesOf = () => rows.list();
     botButtons.elementOf = (place, message) => this.#buttons.elementOf(place, message);
+    afterChange(() => parts.channels.namesVersion, () => this.#buttons.refresh()); // one may have been archived
   }
 
   /** @param {import('../raftogram.js').ChannelChange[]} changes of the sidebar's watch */
   watched(changes) { this.#answers.watched(changes); }
-
-  /** A channel may have been archived. */
-  channelsChanged() { this.#buttons.refresh(); }
 
   /** @param {(channelId: string) => boolean} isGone */
   forget(isGone) { this.#interactions.forget(isGone); }

@@ -9,6 +9,8 @@ import { isGuest } from '../guests/guests.js';
 import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
 import { ThreadCount } from './thread_count.js';
+import { afterChange, follow, signal, watch } from '../store/effects.js';
+import { place, session, slices, tab } from '../store/state.js';
 
 /** @typedef {import('../raftogram.js').Channel & {isJoined?: boolean}} Channel */
 /**
@@ -19,7 +21,6 @@ import { ThreadCount } from './thread_count.js';
  * @property {import('../channels/conversations.js').Conversations} conversations
  * @property {import('../messages/timeline.js').Timeline} timeline
  * @property {(channelId: string, options?: {replace?: boolean}) => void} goTo
- * @property {() => void} onChange
  * @property {(theme: string) => void} onTheme
  * @property {() => void} openTrash
  */
@@ -38,35 +39,24 @@ export const SAVED = 'web.saved/'; // the key of a saved message, before "SEQUEN
 
 export class Attention {
   parts;
-  /** @type {Map<string, string>} */
-  preferences = new Map();
-  /** @type {Set<number>} of the open channel */
-  pins = new Set();
-  #isRefused = false;
+  preferences = slices.preferences;
+  #isRefused = signal(false);
   #writes = 0; // a list that was asked for before a write is out of date
   #pendingWrites = 0;
-  #isStarted = false; // the first visit is dealt with
-  /** @type {Channel | undefined} the open one */
-  #channel;
   /** @type {import('./list_panel.js').ListPanel | undefined} */
   #panel;
   /** @type {import('./mention_warnings.js').MentionWarnings | undefined} */
   #warnings;
-  #threadCount;
-  #threadChanges = 0; // that the inbox may not know of
   #agreed = ''; // a text for everybody that the user has confirmed
 
   /** @param {Parts} parts */
   constructor(parts) {
-    const { client, timeline } = parts;
+    const { client, channels, timeline } = parts;
     this.parts = parts;
-    this.#threadCount = new ThreadCount(client);
-    timeline.addEventListener('thread', () => {
-      this.#threadChanges += 1;
-      this.#followLists();
-    });
+    const threadCount = new ThreadCount(client);
+    timeline.addEventListener('thread', () => { tab.threadChanges += 1; });
     timeline.rows.flagsOf = (sequence) =>
-      (this.isOn ? { isPinned: this.pins.has(sequence), isSaved: this.preferences.has(this.#savedKey(sequence)) } : null);
+      (this.isOn ? { isPinned: place.pins.has(sequence), isSaved: this.preferences.has(this.#savedKey(sequence)) } : null);
     /** @type {(id: string, action: () => unknown) => void} */
     const on = (id, action) => part(id).addEventListener('click', action);
     for (const list of /** @type {const} */ (['inbox', 'threads', 'saved'])) on(`${list}-button`, () => this.#toggleList(list));
@@ -78,39 +68,50 @@ export class Attention {
     client.on('hello', () => this.refresh());
     document.addEventListener('visibilitychange', refresh);
     setInterval(refresh, REFRESH_MS);
+    afterChange(() => tab.imports, () => this.refresh());
+    watch(() => this.#channel?.channelId, () => {
+      place.pins = new Set();
+      this.#warnings?.clear();
+      this.#loadPins();
+    });
+    follow(() => this.#show());
+    afterChange(() => [this.isOn, place.pins, this.#saved], () => timeline.redraw());
+    watch(() => (this.isOn && channels.hasListedJoined && !tab.isLocked ? this.threadsState : ''), (state) => threadCount.follow(state));
+    afterChange(() => [this.threadsState, this.preferences.version, channels.statesVersion], () => this.#panel?.follow());
+    watch((hasStarted) => hasStarted || this.isCurrent, () => this.#startVisit(), false);
   }
 
-  get #hasAccount() { return memory.subject !== '' && Boolean(this.parts.client.hello?.hasAccounts ?? memory.hasAccounts); }
+  get #hasAccount() { return memory.subject !== '' && Boolean(session.hello?.hasAccounts ?? memory.hasAccounts); }
 
-  get isOn() { return this.#hasAccount && !this.#isRefused; }
+  get isOn() { return this.#hasAccount && !this.#isRefused.value; }
 
   /** Changes when the inbox or the followed threads may have. */
-  get threadsState() { return `${this.parts.channels.inbox.changes} ${this.#threadChanges}`; }
+  get threadsState() { return `${this.parts.channels.inbox.changes} ${tab.threadChanges}`; }
 
-  #followLists() {
-    this.#threadCount.follow(this.isOn && this.parts.channels.hasListedJoined && !part('app').hidden ? this.threadsState : '');
-    this.#panel?.follow();
-  }
+  /** Whether the joined channels and the preferences are a node's, and not just restored. */
+  get isCurrent() { return this.isOn && this.parts.channels.hasListedJoined && tab.hasPreferences && this.preferences.has('web.visit'); }
+
+  /** @returns {Channel | undefined} */
+  get #channel() { return this.parts.channels.open; }
 
   /** Loads the preferences. The first write also shows whether all nodes can store them. */
   async refresh() {
-    const { client, channels, timeline, onChange, onTheme } = this.parts;
+    const { client, channels, onTheme } = this.parts;
     if (!this.#hasAccount || client.state !== 'open') return;
-    const [wasOn, writes, before] = [this.isOn, this.#writes, [...this.preferences].join()];
+    const writes = this.#writes;
     try {
       const { preferences } = await client.call('ListPreferences', {}, CALL_OPTIONS);
-      if (writes === this.#writes) this.preferences = new Map(preferences.map(({ key, value }) => [key, value]));
+      if (writes === this.#writes) this.preferences.replace(preferences.map(({ key, value }) => [key, value]));
+      tab.hasPreferences = true;
       if (!this.preferences.has('web.visit')) await this.prefer('web.visit', 'first');
-      this.#isRefused = false;
+      this.#isRefused.value = false;
       const theme = this.preferences.get('web.theme');
       if (this.#pendingWrites === 0 && (theme === 'light' || theme === 'dark')) onTheme(theme);
     } catch (/** @type {any} */ error) {
-      if (error.reason === 'MEMBER_TOO_OLD' || (!isPassing(error) && !this.preferences.has('web.visit'))) this.#isRefused = true;
+      if (error.reason === 'MEMBER_TOO_OLD' || (!isPassing(error) && !this.preferences.has('web.visit'))) this.#isRefused.value = true;
     }
-    this.#threadChanges += 1; // another device may have read or followed one
+    tab.threadChanges += 1; // another device may have read or followed one
     channels.refresh();
-    if (wasOn !== this.isOn || before !== [...this.preferences].join()) timeline.redraw();
-    onChange();
     this.#loadPins();
   }
 
@@ -127,8 +128,7 @@ export class Attention {
       this.#writes += 1;
       this.#pendingWrites -= 1;
     }
-    if (value) this.preferences.set(key, value);
-    else this.preferences.delete(key);
+    this.preferences.set(key, value || undefined);
   }
 
   /**
@@ -144,29 +144,20 @@ export class Attention {
       setText(part('change-error-text'), `${failure}: ${explain(error)}.`);
       part('change-error').hidden = false;
     }
-    this.parts.onChange();
   }
 
-  /** @param {Channel | undefined} channel the open one */
-  show(channel) {
-    const { isOn } = this;
-    const { inbox, hasListedJoined } = this.parts.channels;
-    const isOther = channel?.channelId !== this.#channel?.channelId;
-    this.#channel = channel;
-    if (isOther) {
-      this.pins = new Set();
-      this.#warnings?.clear();
-      this.#loadPins();
+  #show() {
+    part('places').hidden = !this.isOn;
+    part('browse-button').hidden = !this.isOn || isGuest();
+    for (const [list, count] of Object.entries({ inbox: session.inboxUnread, threads: tab.isLocked ? 0 : session.threadsUnread })) {
+      part(`${list}-count`).hidden = count === 0;
+      setText(part(`${list}-count`), count > 99 ? '99+' : String(count));
     }
-    part('places').hidden = !isOn;
-    part('browse-button').hidden = !isOn || isGuest();
-    part('inbox-count').hidden = inbox.unread === 0;
-    setText(part('inbox-count'), inbox.unread > 99 ? '99+' : String(inbox.unread));
     part('preview').hidden = !this.#isPreview;
-    setText(part('preview-text'), `This is a preview. ${plural(channel?.joinedCount ?? 0, 'person has', 'people have')} joined.`);
-    this.#followLists();
-    if (this.#isStarted || !isOn || !hasListedJoined || !this.preferences.has('web.visit')) return;
-    this.#isStarted = true;
+    setText(part('preview-text'), `This is a preview. ${plural(this.#channel?.joinedCount ?? 0, 'person has', 'people have')} joined.`);
+  }
+
+  #startVisit() {
     const hasOwnTheme = document.documentElement.dataset.theme && !this.preferences.has('web.theme');
     const isDue = hasOwnTheme || memory.storedLevels.length > 0 || this.preferences.get('web.visit') === 'first';
     if (isDue) withFirstVisit(({ firstVisit }) => firstVisit(this));
@@ -174,10 +165,7 @@ export class Attention {
 
   get #isPreview() { return this.isOn && this.#channel?.isJoined === false && !this.#channel.isPrivate && !this.#channel.isArchived; }
 
-  clear() {
-    this.#panel?.clear();
-    this.show(undefined);
-  }
+  clear() { this.#panel?.clear(); }
 
   /** @param {(channelId: string) => boolean} isGone */
   forget(isGone) { this.#panel?.forget(isGone); }
@@ -226,7 +214,6 @@ export class Attention {
     const before = memory.noticeLevelIn(channelId);
     if (levels) levels.set(channelId, level ?? 'mentions');
     else memory.setNoticeLevelIn(channelId, level);
-    this.parts.onChange();
     if (!levels) return;
     const { changingLevels } = this.parts.channels;
     const call = this.attempt('The setting was not stored', () => this.keepSettings(channelId).catch((error) => {
@@ -264,8 +251,6 @@ export class Attention {
     for (const { key, value, place } of this.#saved.filter(({ channelId }) => channelId === oldId)) {
       await this.prefer(SAVED + place + newId, value);
       await this.prefer(key, '');
-      this.parts.timeline.redraw();
-      this.#followLists();
     }
   }
 
@@ -278,14 +263,13 @@ export class Attention {
     const key = this.#savedKey(sequence);
     return this.attempt('That was not stored', async () => {
       if (flag === 'pin') {
-        await client.call('SetPinned', { channelId: timeline.channelId ?? '', sequence, isPinned: !this.pins.has(sequence) }, CALL_OPTIONS);
+        await client.call('SetPinned', { channelId: timeline.channelId ?? '', sequence, isPinned: !place.pins.has(sequence) }, CALL_OPTIONS);
         await this.#loadPins();
         return;
       }
       const isFull = [...this.preferences.keys()].filter((other) => other.startsWith(SAVED)).length >= SAVED_MAX;
       if (isFull && !this.preferences.has(key)) throw new Error(`you can save ${SAVED_MAX} messages. Remove one first`);
       await this.prefer(key, this.preferences.has(key) ? '' : String(Date.now()));
-      timeline.redraw();
     });
   }
 
@@ -295,11 +279,7 @@ export class Attention {
     const channelId = this.#channel?.channelId;
     if (!channelId) return [];
     const { pins } = await this.parts.client.call('ListPins', { channelId });
-    const sequences = pins.map(({ message }) => Number(message.sequence));
-    if (channelId === this.#channel?.channelId && sequences.join() !== [...this.pins].join()) {
-      this.pins = new Set(sequences);
-      this.parts.timeline.redraw();
-    }
+    if (channelId === this.#channel?.channelId) place.pins = new Set(pins.map(({ message }) => Number(message.sequence)));
     return pins.map((pin) => ({ ...pin, channelId }));
   }
 

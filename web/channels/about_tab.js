@@ -12,6 +12,7 @@ import { labelOf } from '../people/channel_names.js';
 import { nameElement } from '../people/names.js';
 import { openPolicy } from '../policy/policy_dialog.js';
 import { policyText, refusalOf } from '../policy/rules.js';
+import { watch } from '../store/effects.js';
 
 /** @typedef {import('./details.js').Details} Details */
 /** @typedef {import('./details.js').Channel} Channel */
@@ -61,13 +62,11 @@ function topicPart(details, { channelId }) {
   const refusal = make('p', { class: 'part-note' });
   const words = make('p', { id: 'details-topic', class: 'topic', dir: 'auto' });
   const text = input('topic-text', { dir: 'auto', autocomplete: 'off', spellcheck: 'true' }, { bytesMax: TOPIC_BYTES_MAX });
-  /** @type {string | undefined} */
-  let drawn;
   /** @param {boolean} isEditing */
   const turn = (isEditing) => {
     editor.hidden = !isEditing;
     reader.hidden = isEditing;
-    text.value = drawn?.replace(/\s+/g, ' ') ?? '';
+    text.value = details.channel?.topic.replace(/\s+/g, ' ') ?? '';
     text.setCustomValidity('');
     (isEditing ? text : edit).focus();
   };
@@ -90,11 +89,11 @@ function topicPart(details, { channelId }) {
     edit.hidden = !channels.isWatched || !conversations.allows('curate', channelId);
     setText(refusal, refusalOf(channel, 'curating'));
     element.hidden = edit.hidden && !topic;
-    if (topic === drawn) return;
-    drawn = topic;
+  };
+  watch(() => details.channel?.topic ?? '', (topic) => {
     words.replaceChildren(...lineNodes(topic));
     setText(edit, topic ? 'Edit the topic' : 'Add a topic');
-  };
+  });
   return { content: [element], follow };
 }
 

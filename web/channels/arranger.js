@@ -2,6 +2,7 @@
 // after the other, each on top of what the cluster has at that moment.
 import { PREFIX, applied, arrangementOf } from './arrangement.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
+import { derive, signal } from '../store/effects.js';
 
 /** @typedef {import('./arrangement.js').Change} Change */
 
@@ -10,51 +11,46 @@ const PENDING_MAX = 100;
 export class Arranger {
   #client;
   #attention;
-  #onChange;
-  /** @type {Change[]} */
-  #pending = [];
+  /** @type {{value: Change[]}} */
+  #pending = signal([]);
   /** @type {Promise<unknown>} */
   #queue = Promise.resolve();
-  #known = { text: '', arrangement: arrangementOf(new Map()) };
+  #arrangement = derive(() => this.#arrange());
 
   /**
    * @param {import('../raftogram.js').Client} client
    * @param {Pick<import('../attention/attention.js').Attention, 'isOn' | 'preferences' | 'prefer'>} attention
-   * @param {() => void} onChange
    */
-  constructor(client, attention, onChange) {
+  constructor(client, attention) {
     this.#client = client;
     this.#attention = attention;
-    this.#onChange = onChange;
   }
 
   /** The same object for as long as nothing changes. */
-  get arrangement() {
+  get arrangement() { return this.#arrangement.value; }
+
+  #arrange() {
     let preferences = new Map(this.#attention.isOn ? [...this.#attention.preferences].filter(([key]) => key.startsWith(PREFIX)) : []);
-    for (const change of this.#pending) {
+    for (const change of this.#pending.value) {
       try {
         preferences = applied(preferences, change);
       } catch {
         // change() rejects when it is this one's turn.
       }
     }
-    const text = [...preferences].join();
-    if (text !== this.#known.text) this.#known = { text, arrangement: arrangementOf(preferences) };
-    return this.#known.arrangement;
+    return arrangementOf(preferences);
   }
 
   /** @param {Change[]} changes are stored in order, up to the first that fails */
   async change(...changes) {
-    if (this.#pending.length >= PENDING_MAX) throw new Error('too many changes are waiting for the server');
-    this.#pending.push(...changes);
+    if (this.#pending.value.length >= PENDING_MAX) throw new Error('too many changes are waiting for the server');
+    this.#pending.value = [...this.#pending.value, ...changes];
     const storing = this.#queue.then(() => this.#store(changes));
     this.#queue = storing.catch(() => {});
-    this.#onChange();
     try {
       await storing;
     } finally {
-      this.#pending = this.#pending.filter((change) => !changes.includes(change));
-      this.#onChange();
+      this.#pending.value = this.#pending.value.filter((change) => !changes.includes(change));
     }
   }
 
@@ -62,9 +58,7 @@ export class Arranger {
   async #store(changes) {
     const { preferences } = await this.#client.call('ListPreferences', {}, CALL_OPTIONS);
     const newest = new Map(preferences.filter(({ key }) => key.startsWith(PREFIX)).map(({ key, value }) => [key, value]));
-    const known = this.#attention.preferences;
-    for (const key of known.keys()) if (key.startsWith(PREFIX)) known.delete(key);
-    for (const [key, value] of newest) known.set(key, value);
+    this.#attention.preferences.replace(newest, (key) => key.startsWith(PREFIX));
     for (const change of changes) {
       for (const [key, value] of change(newest)) {
         if (value !== (newest.get(key) ?? '')) await this.#attention.prefer(key, value);

@@ -1,4 +1,4 @@
-// The channels that this page knows. WatchChannels keeps the list current. A node of an older release
+// Loads the channels into the store. WatchChannels keeps the list current. A node of an older release
 // lacks that method: its list is read again every few seconds, a limited number of pages in a round.
 // Public channels beyond CHANNELS_MAX are loaded when they are searched for or opened.
 // With an account the list has only the joined channels. Others are known by name, and the open one is watched too.
@@ -14,6 +14,8 @@ import { onDemand } from '../lib/on_demand.js';
 import { textBefore } from './read_marks.js';
 import { isAddressed } from '../references.js';
 import { authorOf, threads } from '../lib/story.js';
+import { afterChange, batch, computed, follow } from '../store/effects.js';
+import { place, session, slices, tab } from '../store/state.js';
 
 const withCounts = onDemand(() => import('./message_counts.js'), { isOptional: true });
 
@@ -28,6 +30,10 @@ const OTHERS_MAX = 1000;
 const MENTIONED_MAX = 100; // look-ups of #names in texts, in IDLE_MS
 const MISSES_MAX = 1000; // the oldest are forgotten
 const MISS_MS = 15 * 60_000;
+const IMPORT_MIN = 20; // entries that arrive at once, and are not unread
+const IMPORT_PAUSE_MS = 1500; // after the last sign of an import
+
+const { channels: listed, counts, otherChannels: others, levels } = slices;
 
 const collator = new Intl.Collator(undefined, { numeric: true, sensitivity: 'base' });
 
@@ -45,6 +51,18 @@ function detailsOf(row, known) {
   return { isDefault, isArchived: row.isArchived || isArchived, creatorId, joinedCount, policy, permissions, hasGuests };
 }
 
+const uncounted = (marks) => (marks ? marks.last - marks.read - marks.unread : NaN);
+
+// Stores a channel of the list. What a message changes is apart, so that it does not sort the list again.
+function put({ firstSequence, lastSequence, lastUnixMs, marks, unread, mentions, unreadInThreads, seenReplies, ...about }) {
+  const { channelId, isDirect } = about;
+  batch(() => {
+    counts.set(channelId, { channelId, isDirect, firstSequence, lastSequence, lastUnixMs, marks, unread, mentions, unreadInThreads, seenReplies });
+    listed.set(channelId, about);
+    others.delete(channelId);
+  });
+}
+
 // Sorts by name, then by id. Direct channels come first.
 export function compareChannels(a, b) {
   if (a.isDirect !== b.isDirect) return a.isDirect ? -1 : 1;
@@ -54,17 +72,25 @@ export function compareChannels(a, b) {
 export class Channels {
   #client;
   #memory;
-  #byId = new Map(); // channelId -> what #record() returns, with {marks, isUncounted, isNew}
-  #sorted = [];
+  #confirmed = new Map(); // channelId -> {sweep, isNew, resentMark}, for the listed channels that are not just restored
+  #order = [];
+  #sorted = computed(() => {
+    const byId = new Map(listed);
+    const ids = new Set([...this.#order.map(({ channelId }) => channelId), ...byId.keys()]); // nearly sorted already
+    this.#order = [...ids].map((channelId) => byId.get(channelId)).filter(Boolean).sort(compareChannels);
+    return this.#order;
+  });
+
+  #unread = computed(() => counts.values().filter(({ unread, marks }) => unread > 0 || marks?.unread > 0));
+  #totals = computed(() => this.#sum());
+  #slugs = computed(() => new Map([...others.values(), ...this.sorted].filter(isPublic).map(({ name, channelId }) => [slug(name), channelId])));
+  #importTimer = null;
   #current = '';
   #after = ''; // begin of the next page
   #isAsking = false;
-  #isLoaded = false; // the first page has arrived
-  #isSwept = false; // every page has arrived
   #sweep = 0; // counts the rounds through all pages
   #timer = null;
   #touchedMs = 0; // when the user last did something here
-  #changedSoon = perFrame(() => this.onChange());
 
   #marks; // what the cluster knows of reading
 
@@ -73,28 +99,24 @@ export class Channels {
   #overlaps;
   #watch = null; // null: this node has refused it, and the list is polled
   #readerId = ''; // of the watch
-  #isListed = false; // the watch has listed every channel since it last connected
-  #isJoinedOnly = false; // of the watch
-  #others = new Map(); // channelId -> the record of a channel that is not listed
   #preview = null; // {channelId, watch}: the open channel, if it is not listed
-  #slugs = { of: null, ids: new Map() }; // channel ids by name, for one state of #sorted
   #misses = new Map(); // when each #name was looked up that no channel had, or is being looked up
   #oldIds = new Set(); // #names that turned out to be of the user's private channels, from when they were public
   #seeks = 0; // in this IDLE_MS
-  inbox = new InboxCount(() => this.onChange());
+  inbox = new InboxCount();
   changingLevels = new Map(); // channelId -> the newest call that sets its level; until that ends, the watch is behind
 
   // onUpdate(channelId): the cluster reported a change of it. onLost(isLost): the private channels for whose id
   // isLost() is true can no longer be read. onGone(isGone): the same for public ones. onMoved(oldId, newId): one was
   // made private. onWatched(changes): as the watch reports them, also those of hidden channels.
   // wantsJoined(): whether to list only the joined ones. hasUnsentIn(channelId): whether the outbox has something for it.
-  constructor({ client, memory, marks, person, wantsJoined, hasUnsentIn, isSendingIn, onChange, onUpdate, onLost, onGone, onMoved, onWatched }) {
+  constructor({ client, memory, marks, person, wantsJoined, hasUnsentIn, isSendingIn, onUpdate, onLost, onGone, onMoved, onWatched }) {
     this.onWatched = onWatched;
     this.onMoved = onMoved;
     this.wantsJoined = wantsJoined;
     this.hasUnsentIn = hasUnsentIn;
     setInterval(() => { this.#seeks = 0; }, IDLE_MS);
-    setInterval(() => { if (this.#others.size > 0 && !document.hidden) this.#changedSoon(); }, POLL_HIDDEN_MS); // see stateOf()
+    setInterval(() => { if (!document.hidden) tab.polls += 1; }, POLL_HIDDEN_MS);
     this.#person = person;
     this.onUpdate = onUpdate;
     this.onLost = onLost;
@@ -103,17 +125,11 @@ export class Channels {
     this.#client = client;
     this.#memory = memory;
     this.isSendingIn = isSendingIn;
-    this.onChange = () => {
-      if (this.hasListedJoined) this.#overlaps.follow(this.#sorted.filter(({ marks }) => marks?.unread > 0), this.inbox);
-      onChange();
-    };
+    follow(() => { if (this.hasListedJoined) this.#overlaps.follow(this.#unread.value.filter(({ marks }) => marks?.unread > 0), this.inbox); });
     this.#overlaps = new CountOverlaps({
       client,
       memory,
-      onChange: (channelIds) => {
-        for (const channelId of channelIds) this.recount(channelId);
-        this.onChange();
-      },
+      recount: (channelId) => this.recount(channelId),
       onRead: (channelId, sequence) => { if (!memory.unreadMarkIn(channelId)) marks.read(channelId, sequence); },
     });
     document.addEventListener('visibilitychange', () => this.refresh());
@@ -124,62 +140,76 @@ export class Channels {
     window.addEventListener('storage', perFrame(() => this.#recountAll()));
     client.on('hello', () => { if (!this.#watch) this.#startWatch(); }); // this may be a newer node
     client.on('identity', () => { if (!this.#watch && client.state === 'open') this.#startWatch(); }); // or new roles
-    directory.onChange(perFrame(() => this.#renameDirects()));
+    afterChange(() => directory.version, () => this.#renameDirects());
     client.on('leader', ({ hasQuorum }) => { if (hasQuorum) this.refresh(); });
   }
 
-  get isLoaded() { return this.#isLoaded; }
+  get isLoaded() { return session.hasChannels; }
 
   // Whether the node has WatchChannels, and with it topics and private channels.
-  get isWatched() { return this.#watch !== null && this.#isLoaded; }
+  get isWatched() { return session.hasWatch && session.hasChannels; }
 
-  get isSwept() { return this.#isSwept; }
+  get isSwept() { return tab.isSwept; }
 
   // Whether the list has exactly the joined channels. `isSwept` may be of an earlier watch.
-  get hasListedJoined() { return this.#isJoinedOnly && this.#isListed; }
+  get hasListedJoined() { return session.isJoinedOnly && tab.isListed; }
 
   // Returns whether a channel that is not listed may exist.
-  get isPartial() { return !this.#isSwept || this.#byId.size >= CHANNELS_MAX; }
+  get isPartial() { return !tab.isSwept || listed.size >= CHANNELS_MAX; }
 
   // Returns whether channels may exist that only the cluster can find.
-  get hasOthers() { return this.isPartial || this.#isJoinedOnly; }
+  get hasOthers() { return this.isPartial || session.isJoinedOnly; }
 
-  get size() { return this.#byId.size; }
+  get size() { return listed.size; }
 
-  // Sorted by name. Must not be changed.
-  get sorted() { return this.#sorted; }
+  // Sorted by name, without counts. Must not be changed.
+  get sorted() { return /** @type {any[]} */ (this.#sorted.value); }
+
+  // The counts of the channels with unread messages.
+  get unread() { return /** @type {any[]} */ (this.#unread.value).filter(({ unread }) => unread > 0); }
+
+  // Grows when idOf() may have another result.
+  get namesVersion() { return listed.version + others.version + tab.polls; }
+
+  // Grows when stateOf() may have another result.
+  get statesVersion() { return counts.version + others.version + tab.polls; }
 
   // Of all channels: {unread, mentions}. Muted ones count by their mentions only.
-  get totals() {
+  get totals() { return this.#totals.value; }
+
+  #sum() {
     const totals = { unread: 0, mentions: 0 };
     let directs = 0;
-    for (const { channelId, unread, mentions, isDirect } of this.#byId.values()) {
-      if (unread === 0) continue;
+    for (const { channelId, unread, mentions, isDirect } of this.unread) {
       totals.unread += this.#memory.isMuted(channelId) ? mentions : unread;
       totals.mentions += mentions;
       if (isDirect) directs += mentions;
     }
     // The inbox also has threads, and channels that are not listed.
-    totals.mentions = Math.max(totals.mentions, this.inbox.unread, Math.min(this.inbox.unread, this.#overlaps.besideDirects) + directs);
+    totals.mentions = Math.max(totals.mentions, this.inbox.unread, Math.min(this.inbox.unread, session.inboxBesideDirects) + directs);
     return totals;
   }
 
-  get hasUnread() { return this.#sorted.some(({ unread }) => unread > 0); }
+  // A channel without its counts, for views that a new message does not concern.
+  about(channelId) { return listed.get(channelId) ?? others.get(channelId); }
 
-  get(channelId) { return this.#byId.get(channelId) ?? this.#others.get(channelId); }
+  // A copy of a channel, with its counts.
+  get(channelId) { return this.about(channelId) && Object.assign({}, this.about(channelId), counts.get(channelId)); }
 
-  isListed(channelId) { return this.#byId.has(channelId); }
+  // The open channel without its counts, while it exists for the user.
+  get open() { return place.isMissing ? undefined : this.about(place.channelId); }
+
+  // Whether it was added to the complete list.
+  isNew(channelId) { return this.#confirmed.get(channelId)?.isNew; }
+
+  isListed(channelId) { return listed.has(channelId); }
 
   // The channel that #word means in a text: the one of that id, or else a public one of that name.
   idOf(word) {
     if (this.get(word) || this.#oldIds.has(word)) return word;
     const name = slug(word);
-    if (this.#slugs.of !== this.#sorted) {
-      const all = [...this.#others.values(), ...this.#sorted].filter(isPublic);
-      this.#slugs = { of: this.#sorted, ids: new Map(all.map((channel) => [slug(channel.name), channel.channelId])) };
-    }
-    const channelId = name ? this.#slugs.ids.get(name) : undefined;
-    if (!channelId && this.#isJoinedOnly && this.#isListed && /\D/.test(word)) this.#seek(word);
+    const channelId = name ? this.#slugs.value.get(name) : undefined;
+    if (!channelId && session.isJoinedOnly && tab.isListed && /\D/.test(word)) this.#seek(word);
     return channelId;
   }
 
@@ -198,67 +228,68 @@ export class Channels {
   }
 
   async #seekMoved(channelId) {
-    if (!this.#sorted.some(({ isPrivate, isDirect }) => isPrivate && !isDirect)) return;
+    if (!this.sorted.some(({ isPrivate, isDirect }) => isPrivate && !isDirect)) return;
     if (!await this.#client.call('ReadHistory', { channelId, limit: 1 }).then(() => '', movedTo)) return;
     this.#oldIds.add(channelId);
-    this.onChange();
+    tab.polls += 1;
+  }
+
+  // Once an import pauses, what the cluster does not announce is read again.
+  suspectImport() {
+    clearTimeout(this.#importTimer);
+    this.#importTimer = setTimeout(() => {
+      this.#misses.clear();
+      tab.polls += 1;
+      tab.imports += 1;
+    }, IMPORT_PAUSE_MS);
   }
 
   // A text that changes when messages of these channels may have. Those that are not listed are not watched.
   stateOf(channelIds) {
-    return [...channelIds].map((id) => this.#byId.get(id))
-      .map((channel) => (channel ? `${channel.firstSequence}-${channel.lastSequence}` : Math.floor(Date.now() / POLL_HIDDEN_MS))).join();
+    return [...channelIds].map((id) => counts.get(id))
+      .map((channel) => (channel ? `${channel.firstSequence}-${channel.lastSequence}` : tab.polls)).join();
   }
 
   // Loads the names of channels that the user may read, such as those of search hits.
-  learn(channelIds) { return this.#lookUp(channelIds, this.#isJoinedOnly); }
+  learn(channelIds) { return this.#lookUp(channelIds, session.isJoinedOnly); }
 
-  nameOf(channelId) { return this.get(channelId)?.name || (this.isPrivate(channelId) ? 'Private conversation' : channelId); }
+  nameOf(channelId) { return this.about(channelId)?.name || (this.isPrivate(channelId) ? 'Private conversation' : channelId); }
 
   // A channel that is not listed is classified by the form of its id.
-  isPrivate(channelId) { return this.get(channelId)?.isPrivate ?? isPrivateId(channelId); }
+  isPrivate(channelId) { return this.about(channelId)?.isPrivate ?? isPrivateId(channelId); }
 
   // `isJoined`: the user has just created, joined or opened it, which the watch reports later.
   add(channel, isJoined = false) {
     const row = { lastSequence: '0', ...channel };
-    if (isJoined || !this.#isJoinedOnly || this.#byId.has(row.channelId)) this.#merge([row]);
+    if (isJoined || !session.isJoinedOnly || listed.has(row.channelId)) this.#merge([row]);
     else this.#keepOther({ ...this.#record(row), marks: this.get(row.channelId)?.marks, isJoined: this.get(row.channelId)?.isJoined });
-    this.onChange();
   }
 
   // Reads how many have joined a listed public channel. After a failure the count stays as it is.
   async countJoined(channelId) {
-    if (!this.#byId.has(channelId) || this.#client.state !== 'open') return;
+    if (!listed.has(channelId) || this.#client.state !== 'open') return;
     const { channels: [row] } = await this.#client.call('ListChannels', { prefix: channelId, limit: 1 }).catch(() => ({ channels: [] }));
-    const channel = this.#byId.get(channelId);
-    if (!channel || row?.channelId !== channelId || channel.joinedCount === row.joinedCount) return;
-    channel.joinedCount = row.joinedCount;
-    this.onChange();
+    if (listed.has(channelId) && row?.channelId === channelId) put({ ...this.get(channelId), joinedCount: row.joinedCount });
   }
 
   #keepOther(channel) {
-    this.#others.delete(channel.channelId);
-    this.#others.set(channel.channelId, Object.assign(channel, { unread: 0, mentions: 0 }));
-    if (this.#others.size > OTHERS_MAX) this.#others.delete([...this.#others.keys()].find((id) => id !== this.#current));
-    this.#slugs.of = null;
+    this.#erase([channel]);
+    others.set(channel.channelId, { ...channel, unread: 0, mentions: 0 });
+    if (others.size > OTHERS_MAX) others.delete(others.keys().find((id) => id !== this.#current));
   }
 
   // Takes channels off the list that were left, closed, archived or lost. The watch does not say which.
   unlist(channelIds) {
-    const gone = channelIds.flatMap((channelId) => this.#byId.get(channelId) ?? []);
+    const gone = channelIds.filter((channelId) => listed.has(channelId)).map((channelId) => this.get(channelId));
     const kept = gone.filter(({ channelId }) => this.#isSpared(channelId));
-    for (const channel of kept) {
-      this.#byId.delete(channel.channelId);
-      this.#keepOther(Object.assign(channel, { isJoined: undefined }));
-    }
-    if (kept.length > 0) this.#sorted = this.#sorted.filter(({ channelId }) => this.#byId.has(channelId));
+    for (const channel of kept) this.#keepOther({ ...channel, isJoined: undefined });
     this.#drop(gone.filter((channel) => !kept.includes(channel)));
     this.#watchPreview();
   }
 
   // What is open, or has unsent text, is erased only once the cluster has said that the user cannot read it.
   #isSpared(channelId) {
-    if (!this.#isJoinedOnly) return false;
+    if (!session.isJoinedOnly) return false;
     if (channelId === this.#current) return true; // see #watchPreview()
     if (!this.#memory.draftIn(channelId) && !this.#memory.workIn(channelId) && !this.hasUnsentIn(channelId)) return false;
     this.#client.call('ListUnread', { afterChannelId: textBefore(channelId), limit: 1 }).then(({ rows }) => {
@@ -268,13 +299,12 @@ export class Channels {
   }
 
   #lose(channelId) {
-    if (this.#byId.has(channelId)) return; // it has come back
+    if (listed.has(channelId)) return; // it has come back
     this.#drop([{ channelId, isPrivate: this.isPrivate(channelId) }]);
-    this.onChange();
   }
 
   #watchPreview() {
-    const channelId = this.#isJoinedOnly && this.#isListed && !this.#watch?.channels.has(this.#current) ? this.#current : '';
+    const channelId = session.isJoinedOnly && tab.isListed && !this.#watch?.channels.has(this.#current) ? this.#current : '';
     if (channelId === (this.#preview?.channelId ?? '')) return;
     this.#preview?.watch.close();
     this.#preview = null;
@@ -286,7 +316,6 @@ export class Channels {
       if (channel) {
         this.add(asListed(channel));
         this.#takeRow(this.get(channelId), unread);
-        this.onChange();
       } else if (watch.isComplete && !isLost) {
         this.#lose(channelId);
       }
@@ -303,10 +332,11 @@ export class Channels {
   }
 
   #takeRow(channel, unread) {
-    Object.assign(channel, { marks: unread ? this.#marks.rowOf(unread) : null, isUncounted: false, isJoined: unread?.isJoined });
+    Object.assign(channel, { marks: unread ? this.#marks.rowOf(unread) : null, isJoined: unread?.isJoined });
     if (unread?.notify && !this.changingLevels.has(channel.channelId)) this.#memory.accountLevels?.set(channel.channelId, unread.notify.toLowerCase());
+    const wasKnown = this.about(channel.channelId) !== undefined;
     this.#count(channel);
-    this.onUpdate(channel.channelId);
+    if (wasKnown) this.onUpdate(channel.channelId);
   }
 
   // Takes a channel away that was deleted or left here; the list tells of others.
@@ -314,18 +344,20 @@ export class Channels {
     const channel = this.get(channelId);
     if (!channel) return;
     this.#memory.setRead(channelId, channel.lastSequence);
-    this.#count(channel); // nothing of it is unread any more
     this.#drop([channel]);
   }
 
+  #erase(channels) {
+    batch(() => { for (const { channelId } of channels) for (const map of [listed, counts, others, this.#confirmed]) map.delete(channelId); });
+  }
+
   #drop(gone) {
-    if (gone.length === 0) return;
-    for (const { channelId } of gone) for (const map of [this.#byId, this.#others]) map.delete(channelId);
-    this.#sorted = this.#sorted.filter(({ channelId }) => this.#byId.has(channelId));
+    this.#erase(gone);
     const lost = new Set(gone.filter(({ isPrivate }) => isPrivate).map(({ channelId }) => channelId));
+    for (const channelId of lost) levels.delete(channelId);
     if (lost.size > 0) this.onLost((channelId) => lost.has(channelId));
-    const others = new Set(gone.filter(isPublic).map(({ channelId }) => channelId));
-    if (others.size > 0) this.onGone((channelId) => others.has(channelId));
+    const left = new Set(gone.filter(isPublic).map(({ channelId }) => channelId));
+    if (left.size > 0) this.onGone((channelId) => left.has(channelId));
   }
 
   select(channelId) {
@@ -335,19 +367,13 @@ export class Channels {
   }
 
   // The subscription of the open channel reports its messages earlier than the list.
-  saw(channelId, lastSequence) {
-    const channel = this.#byId.get(channelId);
-    if (!channel) return;
-    channel.lastSequence = Math.max(channel.lastSequence, lastSequence);
-    this.recount(channelId);
+  saw(channelId, sequence) {
+    const channel = this.get(channelId);
+    if (listed.has(channelId)) this.#count({ ...channel, lastSequence: Math.max(channel.lastSequence, sequence) });
   }
 
   // Updates the unread counts after a change of what was read or sent.
-  recount(channelId) {
-    const channel = this.#byId.get(channelId);
-    if (channel) this.#count(channel);
-    this.#changedSoon();
-  }
+  recount(channelId) { this.saw(channelId, 0); }
 
   #touched() {
     const now = performance.now();
@@ -359,35 +385,36 @@ export class Channels {
   // Resolves to the first channels whose ids begin so, in the order of ids: {channels, hasMore}. With an account, any
   // word of the id, name or topic may begin so.
   async find(prefix, limit) {
-    const { channels: listed, hasMore } = await this.#client.call('ListChannels', { [this.#isJoinedOnly ? 'query' : 'prefix']: prefix, limit });
-    const channels = listed.filter(isPublic);
+    const { channels: found, hasMore } = await this.#client.call('ListChannels', { [session.isJoinedOnly ? 'query' : 'prefix']: prefix, limit });
+    const channels = found.filter(isPublic);
     this.#addBaselines(channels);
     return { channels: channels.map((channel) => this.#record(channel)), hasMore };
   }
 
   // The counts were those of another reader.
   readerChanged() {
-    for (const channel of this.#byId.values()) Object.assign(channel, { marks: null, resentMark: undefined });
+    for (const notes of this.#confirmed.values()) notes.resentMark = undefined;
     this.#counts = undefined;
-    this.#recountAll();
+    this.#recountAll({ marks: null });
     this.refresh();
   }
 
   #startWatch() {
     this.#watch?.close();
     this.#readerId = this.#person.name;
-    this.#isJoinedOnly = this.wantsJoined();
-    this.#isListed = false;
-    this.#others.clear();
+    session.isJoinedOnly = this.wantsJoined();
+    tab.isListed = false;
+    others.replace([]);
+    session.hasWatch = true;
     this.#watchPreview();
-    this.#memory.accountLevels = this.#isJoinedOnly ? new Map() : null;
-    const hasAccount = this.#isJoinedOnly || undefined; // without one, replies in threads count in the channel's badge
+    const hasAccount = session.isJoinedOnly || undefined; // without one, replies in threads count in the channel's badge
     this.#watch = this.#client.watchChannels({ readerId: this.#readerId, joinedOnly: hasAccount, badgesOnly: hasAccount, withHidden: hasAccount, withPermissions: true }, {
-      onState: () => { this.#isListed = false; },
+      onState: () => { tab.isListed = false; },
       onChanges: (changes, watch) => this.#takeChanges(changes, watch),
       onEnd: () => {
         this.#watch = null;
-        this.#isJoinedOnly = false;
+        session.hasWatch = false;
+        session.isJoinedOnly = false;
         this.refresh();
       },
     });
@@ -396,42 +423,40 @@ export class Channels {
   #takeChanges(changes, watch) {
     this.onWatched(changes);
     const ids = [...new Set(changes.map(({ channel }) => channel.channelId))];
-    let room = CHANNELS_MAX - this.#byId.size;
+    let room = CHANNELS_MAX - listed.size;
     const kept = ids.map((channelId) => watch.channels.get(channelId)).filter((row) => row &&
-      (this.#byId.has(row.channel.channelId) || row.channel.isPrivate || (room -= 1) >= 0));
-    const before = ids.map((channelId) => this.#byId.get(channelId)?.marks);
-    this.#merge(kept.map(({ channel }) => asListed(channel)));
-    for (const { channel: { channelId }, unread } of kept) {
-      const channel = this.#byId.get(channelId);
-      channel.isNew ??= this.#isSwept;
-      this.#takeRow(channel, unread);
-    }
-    const marksOf = (channelId) => (watch.channels.has(channelId) ? this.#byId.get(channelId)?.marks : null);
-    this.inbox.take(this.#isJoinedOnly ? watch.inboxUnread : 0, ids.map((channelId, i) => [before[i], marksOf(channelId)]));
+      (listed.has(row.channel.channelId) || row.channel.isPrivate || (room -= 1) >= 0));
+    const before = ids.map((channelId) => counts.get(channelId)?.marks);
+    const hasNew = kept.some(({ channel }) => !channel.isDirect && !listed.has(channel.channelId));
+    this.#merge(kept.map(({ channel }) => asListed(channel)), (channel, i) => {
+      this.#confirmed.get(channel.channelId).isNew ??= tab.isSwept;
+      this.#takeRow(channel, kept[i].unread);
+    });
+    const moves = ids.map((channelId, i) => [before[i], watch.channels.has(channelId) ? counts.get(channelId)?.marks : null]);
+    this.inbox.take(session.isJoinedOnly ? watch.inboxUnread : 0, moves);
+    if (tab.isSwept && (hasNew || moves.some(([from, to]) => uncounted(to) - uncounted(from) >= IMPORT_MIN))) this.suspectImport();
     this.#takeMoves(changes);
-    const hasJustListed = watch.isComplete && !this.#isListed;
-    const suspects = hasJustListed ? [...this.#byId.keys()] : ids.filter((channelId) => this.#byId.has(channelId));
-    this.#isListed = watch.isComplete;
+    const hasJustListed = watch.isComplete && !tab.isListed;
+    const suspects = hasJustListed ? listed.keys() : ids.filter((channelId) => listed.has(channelId));
+    tab.isListed = watch.isComplete;
     this.unlist(suspects.filter((channelId) => !watch.channels.has(channelId)));
     // Access may have ended while no tab was open.
     if (hasJustListed) this.onLost((channelId) => isPrivateId(channelId) && !watch.channels.has(channelId) && !this.#isSpared(channelId));
-    this.#isSwept ||= watch.isComplete;
-    this.#isLoaded ||= watch.isComplete || !this.#memory.channel || this.#byId.has(this.#memory.channel);
-    if (hasJustListed) this.#lookUp([this.#current]);
-    this.onChange();
+    tab.isSwept ||= watch.isComplete;
+    session.hasChannels ||= watch.isComplete || !this.#memory.channel || listed.has(this.#memory.channel);
+    if (!hasJustListed) return;
+    levels.replace([], (channelId) => !this.about(channelId));
+    this.#lookUp([this.#current]);
   }
 
   #renameDirects() {
-    const renamed = this.#sorted.filter((channel) => channel.isDirect && channel.name !== titleOf(channel, this.#person.name));
-    if (renamed.length === 0) return;
-    this.#merge(renamed);
-    this.onChange();
+    batch(() => { for (const about of listed.values()) if (about.isDirect) listed.set(about.channelId, { ...about, name: titleOf(about, this.#person.name) }); });
   }
 
   async refresh() {
     clearTimeout(this.#timer);
     if (this.#watch?.state === 'ended') return; // the client is closed
-    if (this.#watch && (this.#readerId !== this.#person.name || this.#isJoinedOnly !== this.wantsJoined())) this.#startWatch();
+    if (this.#watch && (this.#readerId !== this.#person.name || session.isJoinedOnly !== this.wantsJoined())) this.#startWatch();
     if (this.#watch || this.#isAsking || this.#client.state === 'closed') return;
     this.#isAsking = true;
     try {
@@ -447,33 +472,34 @@ export class Channels {
   // Reads the whole list the first time, while the connection lasts; later some pages in a round.
   // The first list does not wait for counts. Later a page ends where its counts end.
   async #load() {
-    await this.#lookUp(this.#isLoaded ? [this.#current] : [this.#current, this.#memory.channel]);
-    for (let pages = 0; !this.#isSwept || pages < PAGES_A_ROUND; pages += 1) {
+    await this.#lookUp(session.hasChannels ? [this.#current] : [this.#current, this.#memory.channel]);
+    for (let pages = 0; !tab.isSwept || pages < PAGES_A_ROUND; pages += 1) {
       const afterChannelId = this.#after;
       const { channels, hasMore } = await this.#list({ afterChannelId, limit: PAGE });
-      const marks = await this.#marks.page(afterChannelId, PAGE, { callsMax: this.#isSwept ? COUNTS_A_PAGE : 1 });
-      const counted = this.#isSwept && marks?.isCut ? channels.findLast(({ channelId }) => marks.rows.has(channelId)) : null;
+      const marks = await this.#marks.page(afterChannelId, PAGE, { callsMax: tab.isSwept ? COUNTS_A_PAGE : 1 });
+      const counted = tab.isSwept && marks?.isCut ? channels.findLast(({ channelId }) => marks.rows.has(channelId)) : null;
       const last = counted ?? channels.at(-1);
       const isLast = !hasMore && last === channels.at(-1);
       if (this.#watch) return; // a newer node has taken over
-      let room = CHANNELS_MAX - this.#byId.size;
-      const kept = channels.filter(isPublic).filter(({ channelId }) => this.#byId.has(channelId) || (room -= 1) >= 0);
+      let room = CHANNELS_MAX - listed.size;
+      const kept = channels.filter(isPublic).filter(({ channelId }) => listed.has(channelId) || (room -= 1) >= 0);
       const isEnd = isLast || kept.length === 0;
-      this.#merge(kept);
-      this.#takeMarks(kept, marks);
-      for (const { channelId } of kept) this.#byId.get(channelId).sweep = this.#sweep;
+      this.#merge(kept, (channel) => {
+        this.#confirmed.get(channel.channelId).sweep = this.#sweep;
+        this.#count({ ...channel, marks: marks?.rows.get(channel.channelId) ?? (marks?.isCut ? channel.marks : null) });
+      });
       if (isLast) this.#forgetOthers();
-      this.#isLoaded = true;
-      this.#isSwept ||= isEnd;
+      session.hasChannels = true;
+      tab.isSwept ||= isEnd;
       this.#after = isEnd ? '' : last.channelId;
-      this.onChange();
       if (isEnd) break;
     }
   }
 
   // Removes the channels that were in no page of a whole round: they were deleted.
   #forgetOthers() {
-    const gone = this.#sorted.filter(({ sweep }) => sweep < this.#sweep);
+    const gone = this.sorted.filter(({ channelId }) => (this.#confirmed.get(channelId)?.sweep ?? -1) < this.#sweep);
+    this.#erase(gone.filter(({ channelId }) => !this.#confirmed.has(channelId)));
     this.#sweep += 1;
     this.#drop(gone.filter(isPublic));
   }
@@ -499,67 +525,41 @@ export class Channels {
   // The contents of a channel in the first complete list are not unread. A channel that appears
   // later is new, and its contents are unread.
   #addBaselines(channels) {
-    const news = channels.filter(({ channelId }) => !this.#byId.has(channelId));
+    const news = channels.filter(({ channelId }) => !this.#confirmed.has(channelId));
     this.#memory.addBaselines(news.map(({ channelId, lastSequence }) =>
       ({ channelId, sequence: this.isPartial ? Number(lastSequence) : 0 })));
   }
 
   #record(row) {
     const { channelId, topic = '', isPrivate = false, isDirect = false, memberCount = 0, memberIds = [] } = row;
-    const name = titleOf(row, this.#person.name);
-    const channel = { channelId, name, topic, isPrivate, isDirect, memberCount, memberIds, firstSequence: Number(row.firstSequence ?? 1) };
-    Object.assign(channel, { lastSequence: Number(row.lastSequence), lastUnixMs: Number(row.lastUnixMs ?? 0), unread: 0, mentions: 0, sweep: this.#sweep });
-    Object.assign(channel, detailsOf(row, this.get(channelId)));
-    channel.unread = this.#memory.unreadIn(channelId, channel.lastSequence);
-    channel.sought = [name, ...(isPrivate ? memberIds : [channelId])].join('\n').toLowerCase();
-    return channel;
+    const [firstSequence, lastSequence, lastUnixMs] = [row.firstSequence ?? 1, row.lastSequence, row.lastUnixMs ?? 0].map(Number);
+    return {
+      channelId, topic, isPrivate, isDirect, memberCount, memberIds, name: titleOf(row, this.#person.name), ...detailsOf(row, this.about(channelId)),
+      firstSequence, lastSequence, lastUnixMs, unread: this.#memory.unreadIn(channelId, lastSequence), mentions: 0,
+    };
   }
 
-  #merge(rows) {
+  // Lists the rows. take(channel, index) counts and stores each. A restored entry is replaced whole.
+  #merge(rows, take = (channel) => this.#count(channel)) {
     this.#addBaselines(rows);
-    const news = [];
-    let isRenamed = false;
-    for (const row of rows) {
-      const known = this.#byId.get(row.channelId);
-      const channel = this.#record(row);
-      if (!known) {
-        this.#byId.set(row.channelId, channel);
-        this.#others.delete(row.channelId);
-        news.push(channel);
-      } else {
-        isRenamed ||= known.name !== channel.name;
-        const lastSequence = Math.max(known.lastSequence, channel.lastSequence);
-        const firstSequence = Math.max(known.firstSequence, channel.firstSequence);
-        const lastUnixMs = Math.max(known.lastUnixMs, channel.lastUnixMs);
-        const { name, sought, topic, memberCount } = channel;
-        Object.assign(known, { name, sought, topic, memberCount, firstSequence, lastSequence, lastUnixMs }, detailsOf(channel));
-      }
-      this.#count(known ?? channel);
-    }
-    if (isRenamed) this.#sorted = [...this.#byId.values()].sort(compareChannels);
-    else if (news.length > 0) this.#sorted = merged(this.#sorted, news.sort(compareChannels));
+    batch(() => rows.forEach((row, i) => {
+      const known = this.#confirmed.has(row.channelId) ? this.get(row.channelId) : undefined;
+      const channel = Object.assign({}, known, this.#record(row));
+      if (known) for (const key of ['firstSequence', 'lastSequence', 'lastUnixMs']) channel[key] = Math.max(known[key], channel[key]);
+      else this.#confirmed.set(row.channelId, { sweep: this.#sweep });
+      take(channel, i);
+    }));
   }
 
   // Marks everything as read.
   readAll() {
-    const channels = this.#sorted.filter(({ unread }) => unread > 0);
-    this.#memory.setAllRead(channels.map(({ channelId, lastSequence }) => ({ channelId, sequence: lastSequence })));
-    for (const channel of channels) {
-      const { channelId, lastSequence } = channel;
+    const { unread } = this;
+    this.#memory.setAllRead(unread.map(({ channelId, lastSequence }) => ({ channelId, sequence: lastSequence })));
+    batch(() => unread.forEach(({ channelId, lastSequence, marks }) => {
       this.#marks.read(channelId, lastSequence);
       if (this.#memory.unreadMarkIn(channelId)) this.#memory.setUnreadMarkIn(channelId, undefined);
-      if (channel.marks) channel.marks = { read: lastSequence, last: lastSequence, unread: 0, mentions: 0 };
-    }
-    this.#recountAll();
-  }
-
-  #takeMarks(channels, marks) {
-    for (const { channelId } of channels) {
-      const channel = this.#byId.get(channelId);
-      channel.marks = marks?.rows.get(channelId) ?? (marks?.isCut ? channel.marks : null);
-      channel.isUncounted = !channel.marks && marks?.isCut;
-      this.#count(channel);
-    }
+      this.#count({ ...this.get(channelId), marks: marks && { read: lastSequence, last: lastSequence, unread: 0, mentions: 0 } });
+    }));
   }
 
   // The cluster's count leaves out what is deleted, edits and reactions. It is the newest one unless
@@ -597,7 +597,7 @@ export class Channels {
     });
   }
 
-  // Messages in the outbox may be among the new ones.
+  // Counts a copy of a channel, and stores it. Messages in the outbox may be among the new ones.
   #count(channel) {
     const isSending = !channel.marks && !this.isWatched && this.isSendingIn(channel.channelId);
     channel.seenReplies = this.#seenRepliesIn(channel);
@@ -611,6 +611,8 @@ export class Channels {
     channel.mentions += inThreads?.mentions ?? 0;
     channel.unread += channel.unreadInThreads + (this.#memory.unreadMarkIn(channel.channelId)?.count ?? 0);
     if (channel.isDirect) channel.mentions = channel.unread;
+    if (this.#confirmed.has(channel.channelId) || listed.has(channel.channelId)) put(channel);
+    else others.set(channel.channelId, channel);
   }
 
   // What the user has marked as unread counts again.
@@ -621,33 +623,17 @@ export class Channels {
   }
 
   // The user has read these replies in their thread. They are in the channel too.
-  sawReplies(channelId, sequences) {
-    this.#memory.addSeenReplies(channelId, sequences);
-    this.#changedSoon();
-  }
+  sawReplies(channelId, sequences) { this.#memory.addSeenReplies(channelId, sequences); }
 
   // The cluster counts mentions from its own mark. That stays behind if a tab closed before it had sent one, or if
   // only an own message moved the mark here.
-  #catchUp(channel) {
-    const { channelId, marks } = channel;
+  #catchUp({ channelId, marks }) {
+    const notes = this.#confirmed.get(channelId);
     const mark = this.#memory.markIn(channelId);
-    if (channelId === this.#current || mark >= marks.last || mark === channel.resentMark) return;
-    channel.resentMark = mark;
+    if (!notes || channelId === this.#current || mark >= marks.last || mark === notes.resentMark) return;
+    notes.resentMark = mark;
     this.#marks.read(channelId, mark);
   }
 
-  #recountAll() {
-    for (const channel of this.#byId.values()) this.#count(channel);
-    this.onChange();
-  }
-}
-
-function merged(sorted, news) {
-  const all = [];
-  let i = 0;
-  for (const channel of news) {
-    while (i < sorted.length && compareChannels(sorted[i], channel) < 0) all.push(sorted[i++]);
-    all.push(channel);
-  }
-  return all.concat(sorted.slice(i));
+  #recountAll(change) { batch(() => listed.keys().forEach((channelId) => this.#count(Object.assign(this.get(channelId), change)))); }
 }

@@ -1,6 +1,6 @@
 // Private channels, direct messages and topics: what the user may do in a channel, the header of the open
 // one, and the button that starts a direct message.
-import { showTitle } from '../people/channel_names.js';
+import { labelOf, showTitle } from '../people/channel_names.js';
 import { icon, part } from '../lib/dom.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { isGuest } from '../guests/guests.js';
@@ -10,6 +10,8 @@ import { permits } from '../policy/permissions.js';
 import { policyText, refusalOf } from '../policy/rules.js';
 import { textBefore } from './read_marks.js';
 import { references } from '../references.js';
+import { follow, watch } from '../store/effects.js';
+import { place } from '../store/state.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 
@@ -19,20 +21,11 @@ const CHECK_PAUSE_MS = 1000; // between two look-ups of the members, however bus
 const SMALL_CHANNEL_MAX = 100; // members; up to here that look-up returns all of them
 
 export class Conversations {
-  /** Grows whenever the members of the open channel may have changed. */
-  memberChecks = 0;
   #client;
   #login;
   #channels;
   #goTo;
-  #onVisibleFrom;
-  #onMembers;
-  #topic = ''; // as drawn
-  /** @type {string | null} the open channel, while it can be read */
-  #channelId = null;
-  /** @type {import('../raftogram.js').ChannelMember | undefined} the user's membership in it */
-  #membership;
-  /** @type {string[]} its members, if it is private and small */
+  /** @type {string[]} the members of the open channel, if it is private and small */
   #memberIds = [];
   #isChecking = false;
   #isCheckDue = false;
@@ -43,17 +36,24 @@ export class Conversations {
    * @param {import('../accounts/login.js').Login} options.login
    * @param {import('./channels.js').Channels} options.channels
    * @param {(channelId: string, options?: {replace?: boolean}) => void} options.goTo
-   * @param {() => void} options.onVisibleFrom called when `visibleFrom` changes
-   * @param {() => void} options.onMembers called when `memberChecks` has grown
    */
-  constructor({ client, login, channels, goTo, onVisibleFrom, onMembers }) {
+  constructor({ client, login, channels, goTo }) {
     this.#client = client;
     this.#login = login;
     this.#channels = channels;
     this.#goTo = goTo;
-    this.#onVisibleFrom = onVisibleFrom;
-    this.#onMembers = onMembers;
     part('new-direct-button').addEventListener('click', () => withDialogs(({ openNewDirect }) => openNewDirect(this.#context(), [])));
+    watch(() => this.#channelId, () => this.#select(channels.open));
+    follow(() => this.#showName());
+    watch(() => channels.open?.topic ?? '', (topic) => {
+      part('channel-subtitle').replaceChildren(...lineNodes(topic));
+      part('channel-subtitle').title = plainText(topic);
+    });
+    follow(() => {
+      part('new-direct-button').hidden = !this.mayCreate;
+      part('new-channel-button').hidden = !login.mayAllow('create') && !this.mayCreatePrivate;
+      part('trash-button').hidden = !this.mayGovernSome;
+    });
   }
 
   /**
@@ -64,7 +64,7 @@ export class Conversations {
    * @returns {boolean}
    */
   allows(action, channelId) {
-    const channel = this.#channels.get(channelId);
+    const channel = this.#channels.about(channelId);
     const isPrivate = this.#channels.isPrivate(channelId);
     /** @param {typeof action} other */
     const may = (other) => this.allows(other, channelId);
@@ -89,7 +89,7 @@ export class Conversations {
    * @param {boolean} hasThreads whether a reply can stay in its thread
    */
   termsOf(channelId, hasThreads) {
-    const channel = this.#channels.get(channelId);
+    const channel = this.#channels.about(channelId);
     const [posting, replying] = /** @type {const} */ (['posting', 'replying']).map((rule) => refusalOf(channel, rule));
     const mayReply = hasThreads && !replying;
     const refusals = posting ? {
@@ -100,13 +100,19 @@ export class Conversations {
     return { refusals, audience };
   }
 
+  // The open channel as it stands in a sentence.
+  get label() {
+    const { channelId } = place;
+    return channelId === null ? '' : labelOf({ name: this.#channels.nameOf(channelId), isPrivate: this.#channels.isPrivate(channelId) });
+  }
+
   get memberIds() { return this.#memberIds; }
 
   // Of the open private channel, which the permission `access` opens to others too.
-  get isMember() { return this.#membership !== undefined || !this.#login.allowsOnConversations('access'); }
+  get isMember() { return place.membership !== null || !this.#login.allowsOnConversations('access'); }
 
   // The first sequence of the open channel that the user's membership lets them read.
-  get visibleFrom() { return Number(this.#membership?.firstSequence ?? 1); }
+  get visibleFrom() { return Number(place.membership?.firstSequence ?? 1); }
 
   // Whether the user may start direct messages.
   get mayCreate() { return this.#channels.isWatched && this.#login.allowsOnConversations('create'); }
@@ -116,28 +122,16 @@ export class Conversations {
   // Whether the user may be a manager of any channel.
   get mayGovernSome() { return this.mayCreatePrivate || this.#login.mayAllow('create') || this.#login.mayAllow('manage') || this.#login.manages({ isPrivate: true }); }
 
-  offer() { part('new-direct-button').hidden = !this.mayCreate; }
+  get #channelId() { return this.#channels.open?.channelId; }
 
-  /**
-   * Fills the header.
-   * @param {string | null} channelId the open channel
-   * @param {boolean} isThere false if it does not exist for the user
-   */
-  show(channelId, isThere) {
-    /** @type {Channel | undefined} */
-    const channel = isThere ? this.#channels.get(channelId) : undefined;
-    this.#select(channel);
+  #showName() {
+    const [{ channelId }, channel] = [place, this.#channels.open];
     const name = channelId === null ? '' : this.#channels.nameOf(channelId);
     const isPrivate = channelId !== null && this.#channels.isPrivate(channelId);
     const sign = part('channel-sign');
     if (!isPrivate || channel?.isDirect) sign.replaceChildren(isPrivate || channelId === null ? '' : '# ');
     else if (!sign.firstElementChild) sign.replaceChildren(icon('lock', 'Private'));
     showTitle(part('channel-title-name'), channel, name, this.#login.subject);
-    const topic = channel?.topic ?? '';
-    if (topic === this.#topic) return;
-    this.#topic = topic;
-    part('channel-subtitle').replaceChildren(...lineNodes(topic));
-    part('channel-subtitle').title = plainText(topic);
   }
 
   /** @param {string} channelId of a channel that has changed */
@@ -166,10 +160,7 @@ export class Conversations {
 
   /** @param {Channel | undefined} channel */
   #select(channel) {
-    const channelId = channel?.channelId ?? null;
-    if (channelId === this.#channelId) return;
-    this.#channelId = channelId;
-    this.#membership = undefined;
+    place.membership = null;
     this.#memberIds = [];
     channel?.memberIds.forEach(references.learnName);
     if (channel?.isPrivate && !channel.isDirect) this.#loadMembership(channel);
@@ -182,11 +173,10 @@ export class Conversations {
     this.#isChecking = true;
     while (this.#isCheckDue) {
       this.#isCheckDue = false;
-      const channel = this.#channels.get(this.#channelId);
+      const channel = this.#channels.open;
       if (!channel?.isPrivate || channel.isDirect) break;
       await this.#loadMembership(channel);
-      this.memberChecks += 1;
-      this.#onMembers();
+      place.memberChecks += 1;
       await new Promise((done) => { setTimeout(done, CHECK_PAUSE_MS); });
     }
     this.#isChecking = false;
@@ -200,10 +190,8 @@ export class Conversations {
     try {
       const { members } = await this.#client.call('ListChannelMembers', { channelId, ...page }, CALL_OPTIONS);
       if (channelId !== this.#channelId) return;
-      const wasVisibleFrom = this.visibleFrom;
       this.#memberIds = isSmall ? members.map(({ userId }) => userId) : [];
-      this.#membership = members.find(({ userId }) => userId === me);
-      if (wasVisibleFrom !== this.visibleFrom) this.#onVisibleFrom();
+      place.membership = members.find(({ userId }) => userId === me) ?? null;
     } catch {
       // The next change or connection asks again.
     }

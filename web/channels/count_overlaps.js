@@ -4,6 +4,7 @@
 // the browser remembers which of its replies were read.
 import { isPassing } from '../raftogram.js';
 import { isAddressed } from '../references.js';
+import { session } from '../store/state.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
 /** @typedef {{read: number, last: number, unread: number}} Marks */
@@ -16,11 +17,9 @@ const PAUSE_MS = 1000; // between two rounds
 const RETRY_MS = 10_000;
 
 export class CountOverlaps {
-  /** The unread items of the inbox that no direct conversation counts, as of the last round. */
-  besideDirects = 0;
   #client;
   #memory;
-  #onChange;
+  #recount;
   #onRead;
   /** @type {Map<string, Replies>} */
   #replies = new Map();
@@ -33,13 +32,13 @@ export class CountOverlaps {
    * @param {object} options
    * @param {Pick<import('../raftogram.js').Client, 'call'>} options.client
    * @param {Pick<typeof import('../lib/memory.js').memory, 'subject' | 'seenRepliesIn'>} options.memory
-   * @param {(channelIds: string[]) => void} options.onChange the counts of these channels, or the totals, may have changed
+   * @param {(channelId: string) => void} options.recount
    * @param {(channelId: string, sequence: number) => void} options.onRead nothing else is unread up to that reply
    */
-  constructor({ client, memory, onChange, onRead }) {
+  constructor({ client, memory, recount, onRead }) {
     this.#client = client;
     this.#memory = memory;
-    this.#onChange = onChange;
+    this.#recount = recount;
     this.#onRead = onRead;
   }
 
@@ -61,20 +60,19 @@ export class CountOverlaps {
    */
   async follow(channels, inbox) {
     this.#due = () => this.follow(channels, inbox);
-    if (this.#isBusy || channels.length === 0) return;
     const directs = inbox.unread > 0 ? channels.filter(({ isDirect }) => isDirect).length : 0;
     const state = [inbox.changes, directs, ...channels.flatMap((channel) => this.#stateOf(channel))].join();
-    if (state === this.#state) return;
+    if (this.#isBusy || channels.length === 0 || state === this.#state) return;
     this.#isBusy = true;
     this.#state = state;
     const before = [...this.#replies.keys()];
-    await this.#read(new Map(channels.map((channel) => [channel.channelId, { ...channel }])), inbox.unread)
+    await this.#read(new Map(channels.map((channel) => [channel.channelId, channel])), inbox.unread)
       .catch((error) => { if (isPassing(error)) this.#state = ''; }); // meanwhile the cluster's counts stand
     setTimeout(() => {
       this.#isBusy = false;
       this.#due?.();
     }, this.#state === '' ? RETRY_MS : PAUSE_MS);
-    this.#onChange([...before, ...this.#replies.keys()]);
+    for (const channelId of [...before, ...this.#replies.keys()]) this.#recount(channelId);
   }
 
   /**
@@ -112,7 +110,7 @@ export class CountOverlaps {
       if (Number(message?.sequence) === sequence) take(channelId, message, isAddressed({ text: message.text, mentioned: message.mentioned }, this.#memory.subject));
     }
     this.#replies = replies;
-    this.besideDirects = Math.max(0, inboxUnread - inDirects.length);
+    session.inboxBesideDirects = Math.max(0, inboxUnread - inDirects.length);
     for (const { channelId, marks: { read, last, unread: count } } of channels.values()) {
       const seen = [...this.seenIn(channelId, read, last).keys()];
       if (seen.length >= count) this.#onRead(channelId, Math.max(...seen));

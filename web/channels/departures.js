@@ -7,6 +7,8 @@ import { onDemand } from '../lib/on_demand.js';
 import { movedTo } from '../make_private/moves.js';
 import { isPrivateId } from '../people/channel_names.js';
 import { replaceChannel } from './arrangement.js';
+import { watch } from '../store/effects.js';
+import { tab } from '../store/state.js';
 
 /**
  * @typedef {object} Parts
@@ -41,11 +43,13 @@ export class Departures {
   #moving = new Set();
   /** @type {Map<string, HTMLElement | undefined>} the public channels whose text was offered, with the alert, until they are back */
   #offered = new Map();
-  /** @type {{sorted?: unknown, privateIds?: string}} as at the last search */
-  #searched = {};
 
   /** @param {Parts} parts */
-  constructor(parts) { this.#parts = parts; }
+  constructor(parts) {
+    this.#parts = parts;
+    watch(() => parts.channels.namesVersion, () => this.#withdrawOffers());
+    watch((previous) => this.#privateIds ?? previous, (privateIds) => this.#search(privateIds));
+  }
 
   /**
    * The list, the open channel and the outbox may each report the same move.
@@ -89,21 +93,24 @@ export class Departures {
     return [...starred, ...sections.flatMap(({ channelIds }) => channelIds)];
   }
 
-  /** Finds the channels that went while this tab was not connected. Each move adds a private channel to the list. */
-  async search() {
-    const { channels, attention, outbox } = this.#parts;
-    const { sorted } = channels;
+  #withdrawOffers() {
     for (const [channelId, alert] of this.#offered) {
-      if (!channels.get(channelId)) continue;
+      if (!this.#parts.channels.get(channelId)) continue;
       this.#offered.delete(channelId);
       if (![...this.#offered.values()].includes(alert)) alert?.remove();
     }
-    const isReady = attention.isOn ? channels.hasListedJoined && attention.preferences.has('web.visit') : channels.isWatched && !channels.isPartial;
-    if (!isReady || sorted === this.#searched.sorted) return;
-    const privateIds = sorted.filter(({ isPrivate, isDirect }) => isPrivate && !isDirect).map(({ channelId }) => channelId).join();
-    const isSame = privateIds === this.#searched.privateIds;
-    this.#searched = { sorted, privateIds };
-    if (isSame) return;
+  }
+
+  /** Each move adds one. Undefined while the list is not complete. */
+  get #privateIds() {
+    const { channels, attention } = this.#parts;
+    const isReady = !tab.isLocked && (attention.isOn ? attention.isCurrent : channels.isWatched && !channels.isPartial);
+    return isReady ? channels.sorted.filter(({ isPrivate, isDirect }) => isPrivate && !isDirect).map(({ channelId }) => channelId).join() : undefined;
+  }
+
+  /** @param {string} privateIds Finds the channels that went while this tab was not connected. */
+  async #search(privateIds) {
+    const { channels, attention, outbox } = this.#parts;
     await outbox.loaded;
     const kept = privateIds ? [...this.#arrangedIds, ...attention.savedChannelIds] : [];
     await this.#ask([...memory.unfinishedChannelIds, ...outbox.channelIds, ...kept].filter((channelId) => !channels.isListed(channelId)));

@@ -7,6 +7,8 @@ import { CALL_OPTIONS } from '../lib/forms.js';
 import { addMembers, isGuest } from '../guests/guests.js';
 import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
+import { afterChange, follow, watch } from '../store/effects.js';
+import { tab } from '../store/state.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 /** @typedef {'About' | 'Members' | 'Pins' | 'Notifications' | 'Settings'} TabName */
@@ -24,7 +26,6 @@ import { onDemand } from '../lib/on_demand.js';
  * @property {(channelId: string, options?: {replace?: boolean}) => void} goTo
  * @property {import('../trash/trash_controls.js').TrashControls} trash
  * @property {(oldId: string, newId: string) => void} onMoved
- * @property {() => void} onChange
  */
 
 const sheet = ['../lib/dialogs.css', '../search/search_panel.css', './details.css'].map((path) => new URL(path, import.meta.url));
@@ -37,8 +38,6 @@ const COUNT_DELAY_MS = 500; // none for a channel that is only passed through
 
 export class Details {
   parts;
-  /** @type {Channel | undefined} the open one */
-  channel;
   /** @type {ReturnType<typeof import('./details_panel.js').openPanel> | undefined} */
   #panel;
   #countTimer = 0;
@@ -48,7 +47,16 @@ export class Details {
     this.parts = parts;
     part('details-button').addEventListener('click', () => this.open('About'));
     part('people-button').addEventListener('click', () => this.open('Members'));
+    watch(() => this.channel?.channelId, () => {
+      this.close();
+      this.#countIn(COUNT_DELAY_MS);
+    });
+    afterChange(() => tab.imports, () => this.#countIn(0));
+    follow(() => this.#show());
   }
+
+  /** @returns {Channel | undefined} the open one */
+  get channel() { return this.parts.channels.open; }
 
   /** Undefined for a public channel where there are no accounts, which has no members. */
   get memberCount() {
@@ -56,14 +64,8 @@ export class Details {
     return this.parts.attention.isOn ? this.channel?.joinedCount : undefined;
   }
 
-  /** @param {Channel | undefined} channel the open one */
-  show(channel) {
-    if (channel?.channelId !== this.channel?.channelId) {
-      this.close();
-      this.#countIn(COUNT_DELAY_MS);
-    }
-    this.channel = channel;
-    const count = this.memberCount;
+  #show() {
+    const { channel, memberCount: count } = this;
     const people = part('people-button');
     people.hidden = !channel || (channel.isDirect && channel.memberIds.length <= 2);
     people.title = count === undefined ? 'Who is here' : plural(count, 'member');
@@ -71,7 +73,6 @@ export class Details {
     setText(part('people-count'), count?.toLocaleString() ?? '');
     part('details-button').hidden = !channel;
     part('channel-muted').hidden = !channel || !memory.isMuted(channel.channelId);
-    this.follow();
   }
 
   /** @param {number} delayMs */
@@ -83,9 +84,6 @@ export class Details {
       if (channel?.channelId === this.channel?.channelId) this.#countIn(this.#panel ? COUNT_IN_PANEL_MS : COUNT_MS);
     }, delayMs);
   }
-
-  /** Brings an open panel up to date. */
-  follow() { this.#panel?.follow(); }
 
   /** @param {TabName} first */
   open(first = 'About') {
@@ -100,6 +98,7 @@ export class Details {
   close() {
     if (!this.#panel) return;
     for (const id of ['confirm-dialog', 'add-members-dialog', 'policy-dialog', 'make-private-dialog']) /** @type {HTMLDialogElement | null} */ (document.getElementById(id))?.close();
+    this.#panel.stop();
     this.#panel.frame.close();
     this.#panel.frame.element.remove();
     this.#panel = undefined;

@@ -8,14 +8,15 @@ import { ChannelSettings } from './channel_settings.js';
 import { membersTab } from './members_tab.js';
 import { noticesTab } from './notices_tab.js';
 import { pinsTab } from './pins_tab.js';
+import { follow, scope } from '../store/effects.js';
 
 /** @typedef {import('./details.js').Details} Details */
 /** @typedef {import('./details.js').Channel} Channel */
-/** @typedef {{content: (Node | null)[], follow?: (channel: Channel) => void}} View `follow` is called at once, and after every change */
+/** @typedef {{content: (Node | null)[], follow?: (channel: Channel) => void}} View `follow` runs again when what it has read changes */
 
 /** @type {(details: Details, channel: Channel) => View} */
 function settingsTab(details, { channelId }) {
-  const { client, channels, conversations, timeline, trash, goTo, onChange } = details.parts;
+  const { client, channels, conversations, timeline, trash, goTo } = details.parts;
   const settings = new ChannelSettings({
     client,
     allows: (/** @type {Parameters<typeof conversations.allows>[0]} */ right) => conversations.allows(right, channelId),
@@ -26,7 +27,6 @@ function settingsTab(details, { channelId }) {
     onDeleted: () => {
       channels.remove(channelId);
       if (timeline.channelId === channelId) goTo('', { replace: true });
-      else onChange();
     },
   });
   settings.load(channelId);
@@ -53,8 +53,7 @@ const TABS = [
  */
 export function openPanel(details, opened, first) {
   const channel = () => details.channel ?? opened;
-  /** @type {View | undefined} */
-  let shown;
+  let stopTab = () => {};
   const heading = make('bdi');
   const title = [make('span', { class: 'visually-hidden' }, 'Details of '), heading];
   const showTitle = () => setText(heading, labelOf({ name: details.parts.channels.nameOf(opened.channelId), isPrivate: opened.isPrivate }));
@@ -62,21 +61,20 @@ export function openPanel(details, opened, first) {
     label: name === 'Members' && details.memberCount === undefined ? 'People' : name,
     isOffered: () => isOffered?.(details, channel()) ?? true,
     render() {
-      shown = view(details, channel());
-      shown.follow?.(channel());
-      return shown.content;
+      stopTab();
+      const { content, stop } = scope(() => {
+        const shown = view(details, channel());
+        follow(() => shown.follow?.(channel()));
+        return shown;
+      });
+      stopTab = stop;
+      return content;
     },
   }));
   const id = 'details-dialog';
   const { content, offerTabs } = makeTabs({ id, titleId: 'details-title', tabs, first: TABS.findIndex(({ name }) => name === first) });
   const frame = new Panel({ name: 'details', id, kind: 'details', title, content, onDismiss: () => details.close() });
   frame.open();
-  showTitle();
-  offerTabs();
-  const follow = () => {
-    showTitle();
-    offerTabs();
-    shown?.follow?.(channel());
-  };
-  return { frame, follow };
+  const stops = [follow(showTitle), follow(offerTabs), () => stopTab()];
+  return { frame, stop: () => stops.forEach((stop) => stop()) };
 }

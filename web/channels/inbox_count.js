@@ -1,5 +1,6 @@
 // The number of unread inbox items, and when the items may be others. WatchChannels says neither which they are nor, in a
 // response that also has channels, whether they have changed.
+import { session, tab } from '../store/state.js';
 
 /** @typedef {{read: number, last: number, unread: number, mentions: number} | null | undefined} Marks */
 
@@ -15,15 +16,13 @@ const mayConcernInbox = ([before, after]) => !before || !after || before.read !=
   after.last - before.last !== after.unread - before.unread;
 
 export class InboxCount {
-  unread = 0;
-  changes = 0; // grows when the inbox is worth reading again
   #changedMs = 0;
   /** @type {{atMs: number, timer: ReturnType<typeof setTimeout>} | null} */
   #due = null;
-  #onChange;
 
-  /** @param {() => void} onChange `changes` has grown after a pause */
-  constructor(onChange) { this.#onChange = onChange; }
+  get unread() { return session.inboxUnread; }
+
+  get changes() { return tab.inboxChanges; }
 
   /**
    * Takes a response of WatchChannels.
@@ -33,7 +32,7 @@ export class InboxCount {
   take(unread, changes) {
     const isFull = unread >= UNREAD_MAX;
     const isCertain = unread !== this.unread || (changes.length === 0 && !isFull);
-    this.unread = unread;
+    session.inboxUnread = unread;
     if (!isCertain && unread === 0) return;
     const pauseMs = isFull || changes.some(mayConcernInbox) ? LIKELY_PAUSE_MS : UNLIKELY_PAUSE_MS;
     const waitMs = isCertain ? 0 : Math.min(pauseMs, this.#changedMs + pauseMs - Date.now());
@@ -46,17 +45,13 @@ export class InboxCount {
     const atMs = Date.now() + waitMs;
     if (this.#due && this.#due.atMs <= atMs) return;
     clearTimeout(this.#due?.timer);
-    const timer = setTimeout(() => {
-      this.#change();
-      this.#onChange();
-    }, waitMs);
-    this.#due = { atMs, timer };
+    this.#due = { atMs, timer: setTimeout(() => this.#change(), waitMs) };
   }
 
   #change() {
     clearTimeout(this.#due?.timer);
     this.#due = null;
     this.#changedMs = Date.now();
-    this.changes += 1;
+    tab.inboxChanges += 1;
   }
 }

@@ -9,6 +9,8 @@ import { CALL_OPTIONS, button, describe } from '../lib/forms.js';
 import { isGuest } from '../guests/guests.js';
 import { avatar, nameElement, nameText } from '../people/names.js';
 import { section } from '../lib/tabbed_dialog.js';
+import { follow, signal, watch } from '../store/effects.js';
+import { place } from '../store/state.js';
 
 /** @typedef {import('../raftogram.js').ChannelMember} Member */
 /** @typedef {import('./details.js').Details} Details */
@@ -26,42 +28,37 @@ function personButton({ parts: { people } }, userId, ...more) {
 /**
  * @param {Details} details
  * @param {string} title
+ * @param {() => Member[]} [listed] are left out, and without anybody else the section is hidden
  */
-function presentPeople(details, title) {
+function presentPeople(details, title, listed) {
   const list = make('ul', { class: 'rows', id: 'people-list', tabindex: '-1' });
   const more = make('p', { class: 'part-note' });
-  let drawn = '';
-  /** @type {(listed: Member[]) => number} Leaves out those who are listed already. Returns how many it shows. */
-  const show = (listed) => {
-    const { userIds, count } = details.parts.people.present;
-    const sorted = [...userIds].filter((id) => !listed.some(({ userId }) => userId === id)).sort((a, b) => nameText(a).localeCompare(nameText(b)));
+  const element = section(title, '', list, more);
+  follow(() => {
+    const { userIds, count } = place.present;
     setText(more, count > userIds.size ? `and ${count - userIds.size} more` : count === 0 ? 'Nobody at the moment.' : '');
-    if (JSON.stringify(sorted) !== drawn) {
-      drawn = JSON.stringify(sorted);
-      if (list.contains(document.activeElement)) list.focus();
-      list.replaceChildren(...sorted.map((userId) => make('li', {}, personButton(details, userId))));
-    }
-    return sorted.length;
-  };
-  return { element: section(title, '', list, more), show };
+  });
+  const others = () => [...place.present.userIds].filter((id) => !listed?.().some(({ userId }) => userId === id));
+  watch(() => others().sort((a, b) => nameText(a).localeCompare(nameText(b))), (userIds) => {
+    if (list.contains(document.activeElement)) list.focus();
+    list.replaceChildren(...userIds.map((userId) => make('li', {}, personButton(details, userId))));
+    element.hidden = listed !== undefined && userIds.length === 0;
+  });
+  return element;
 }
 
 class MemberList {
   #details;
   #context;
   #channel;
-  /** @type {number | undefined} Conversations.memberChecks, or the count of a public channel */
-  #loadedAt = -1;
-  /** @type {Member[]} */
-  #members = [];
+  /** @type {{value: Member[]}} */
+  #members = signal([]);
   #pages = 1;
   #round = 0; // the response to an earlier load is dropped
-  #drawn = '';
   #orphaned = make('p', { class: 'part-note', hidden: '' }, 'The owner’s account is disabled. The member who has been here longest can choose a new one.');
   #count = make('h3');
   #unnamed = make('p', { class: 'part-note', hidden: '' });
   #add;
-  #present;
   #list = make('ul', { class: 'rows members', tabindex: '-1' });
   #problem = make('p', { class: 'form-error', role: 'alert', hidden: '' });
   #more = button('Show more', () => {
@@ -74,24 +71,35 @@ class MemberList {
    * @param {Channel} channel
    */
   constructor(details, channel) {
-    const { client, login } = details.parts;
+    const { client, login, conversations } = details.parts;
     this.#details = details;
     this.#context = { client, me: login.subject, onDone: (/** @type {Channel} */ changed) => details.changed(changed) };
     this.#channel = channel;
     this.#more.hidden = true;
     this.#add = channel.isDirect ? make('p', { class: 'part-note' }, 'To talk with other people too, start a new direct message.')
-      : button('Add people', () => openAddMembers(this.#context, channel, this.#members.map(({ userId }) => userId)), 'button primary');
-    this.#present = channel.isPrivate ? undefined : presentPeople(details, 'Also here now');
+      : button('Add people', () => openAddMembers(this.#context, channel, this.#members.value.map(({ userId }) => userId)), 'button primary');
+    const present = channel.isPrivate ? null : presentPeople(details, 'Also here now', () => this.#members.value);
     const head = channel.isPrivate ? this.#add : make('div', { class: 'members-head' }, this.#count, this.#add);
-    this.content = [head, this.#orphaned, this.#problem, this.#list, this.#more, this.#unnamed, this.#present?.element ?? null];
+    this.content = [head, this.#orphaned, this.#problem, this.#list, this.#more, this.#unnamed, present];
+    watch(() => (channel.isPrivate ? place.memberChecks : details.memberCount), () => this.load());
+    watch(() => ({
+      members: this.#members.value,
+      mayChange: conversations.allows('remove_members', channel.channelId),
+      isOrphaned: this.#members.value.some(({ userId, isOwner }) => isOwner && directory.account(userId)?.isDisabled),
+    }), ({ members, mayChange, isOrphaned }) => {
+      this.#orphaned.hidden = !isOrphaned;
+      if (this.#list.contains(document.activeElement)) this.#list.focus();
+      this.#list.replaceChildren(...members.map((member) => this.#row(member, mayChange)));
+      this.follow();
+    });
   }
 
-  follow = () => {
-    const state = this.#channel.isPrivate ? this.#details.parts.conversations.memberChecks : this.#details.memberCount;
-    if (this.#loadedAt !== state) this.load();
-    this.#loadedAt = state;
-    this.#render();
-  };
+  follow() {
+    const { userIds } = place.present;
+    this.#add.hidden = !this.#channel.isDirect && !this.#details.parts.conversations.allows('add_members', this.#channel.channelId);
+    setText(this.#count, plural(this.#details.memberCount ?? 0, 'member'));
+    for (const row of this.#list.children) setText(row.querySelector('small'), userIds.has(row.dataset.userId) ? 'Here now' : '');
+  }
 
   async load() {
     this.#round += 1;
@@ -117,34 +125,14 @@ class MemberList {
       this.#fail(error);
       return;
     }
-    this.#members = members;
+    this.#members.value = members;
     this.#more.hidden = !hasMore;
     const unnamed = hasMore ? 0 : (counted?.joinedCount ?? 0) - members.length;
     this.#unnamed.hidden = unnamed <= 0;
     setText(this.#unnamed, `And ${unnamed} without an account, whose names are not known.`);
     if (counted && counted.joinedCount !== this.#details.memberCount) this.#details.changed(counted);
-    this.#render();
     const owner = members.find(({ isOwner }) => isOwner);
-    if (owner) directory.load(owner.userId, 0).then(() => this.#render());
-  }
-
-  #render() {
-    const { conversations, people } = this.#details.parts;
-    const { channelId, isDirect } = this.#channel;
-    const mayChange = conversations.allows('remove_members', channelId);
-    this.#add.hidden = !isDirect && !conversations.allows('add_members', channelId);
-    if (this.#present) {
-      setText(this.#count, plural(this.#details.memberCount ?? 0, 'member'));
-      this.#present.element.hidden = this.#present.show(this.#members) === 0;
-    }
-    this.#orphaned.hidden = !this.#members.some(({ userId, isOwner }) => isOwner && directory.account(userId)?.isDisabled);
-    const drawn = JSON.stringify([mayChange, this.#orphaned.hidden, this.#members]);
-    if (drawn !== this.#drawn) {
-      this.#drawn = drawn;
-      if (this.#list.contains(document.activeElement)) this.#list.focus();
-      this.#list.replaceChildren(...this.#members.map((member) => this.#row(member, mayChange)));
-    }
-    for (const row of this.#list.children) setText(row.querySelector('small'), people.present.userIds.has(row.dataset.userId) ? 'Here now' : '');
+    if (owner) directory.refresh(owner.userId, 0);
   }
 
   /**
@@ -204,7 +192,5 @@ class MemberList {
 
 /** @type {(details: Details, channel: Channel) => import('./details_panel.js').View} */
 export function membersTab(details, channel) {
-  if (details.memberCount !== undefined) return new MemberList(details, channel);
-  const present = presentPeople(details, 'Here now');
-  return { content: [present.element], follow: () => present.show([]) };
+  return details.memberCount === undefined ? { content: [presentPeople(details, 'Here now')] } : new MemberList(details, channel);
 }

@@ -1,6 +1,8 @@
 // The switch that turns notifications on in this browser, and the levels that a conversation can have.
 import { part, setText } from '../lib/dom.js';
 import { memory } from '../lib/memory.js';
+import { watch } from '../store/effects.js';
+import { tab } from '../store/state.js';
 
 export const LEVELS = {
   all: { label: 'All messages', note: 'Whatever arrives while you are away' },
@@ -22,22 +24,17 @@ export const areNoticesOn = () => memory.wantsNotices && window.Notification?.pe
 export const levelIn = ({ channelId, isDirect }) => (isDirect && !memory.isMuted(channelId) ? 'all' : memory.noticeLevelIn(channelId));
 
 export class NoticeSettings {
-  #onChange;
-
-  /** @param {{onChange: () => void}} options */
-  constructor({ onChange }) {
-    this.#onChange = onChange;
+  constructor() {
     part('notify-button').hidden = !('Notification' in window);
     part('notify-button').addEventListener('click', () => this.turn(!areNoticesOn()));
+    // The browser's permission may change at any time.
+    watch(() => [areNoticesOn(), tab.polls], ([isOn]) => part('notify-button').setAttribute('aria-pressed', String(isOn)));
   }
-
-  show() { part('notify-button').setAttribute('aria-pressed', String(areNoticesOn())); }
 
   /** @param {boolean} wants */
   async turn(wants) {
     const isAllowed = !wants || await Notification.requestPermission() === 'granted';
     memory.wantsNotices = wants && isAllowed;
     setText(part('notify-note'), isAllowed ? '' : BLOCKED);
-    this.#onChange();
   }
 }

@@ -16,6 +16,7 @@ import { isAddressed } from '../references.js';
 import { isQuiet } from '../people/status.js';
 import { authorOf, staysInThread, threads } from '../lib/story.js';
 import '../push/sounded.js';
+import { slices } from '../store/state.js';
 
 const TEXT_MAX = 200; // characters
 const EMOJI_WAIT_MS = 2000; // if the page's node does not respond
@@ -120,11 +121,11 @@ export class Notices {
     this.#openChannelId = openChannelId;
     const isOn = areNoticesOn();
     const isHere = isAttended();
-    for (const channel of channels) {
+    for (const channel of slices.counts.values()) {
       const { channelId, marks, unread } = channel;
       const last = marks?.last ?? channel.lastSequence; // as far as the counts go
       if (!this.#progress.has(channelId)) {
-        this.#progress.set(channelId, channel.isNew ? { seen: 0, last: 0, notBeforeMs: Date.now() - RECENT_MS } : { seen: last, last });
+        this.#progress.set(channelId, channels.isNew(channelId) ? { seen: 0, last: 0, notBeforeMs: Date.now() - RECENT_MS } : { seen: last, last });
       }
       this.#review(channel);
       const progress = this.#progress.get(channelId);
@@ -136,16 +137,17 @@ export class Notices {
       const mayAddress = channel.isDirect || !marks || marks.mentions > 0;
       const mayHaveReplies = marks && !threads.areApart() && marks.last - marks.read > marks.unread; // the cluster counts none
       const mayNotify = mayHaveReplies || (unread > 0 && (wantsAll || mayAddress));
-      if (isOn && !isInView && !this.#memory.isMuted(channelId) && mayNotify) this.#catchUp(channel, progress);
+      if (isOn && !isInView && !this.#memory.isMuted(channelId) && mayNotify) this.#catchUp(channels.get(channelId), progress);
       else if (!progress.isBusy) progress.seen = last;
     }
   }
 
   // Closes a channel's notification once its message is read, edited, deleted or purged.
   async #review(channel) {
-    const { channelId, unread, firstSequence, lastSequence } = channel;
+    const { channelId } = channel;
     const shown = this.#shown.get(channelId);
     if (!shown) return;
+    const { unread, firstSequence, lastSequence } = slices.counts.get(channelId) ?? channel;
     if ((shown.isThreadOnly ? this.#readUpTo(channel) >= shown.sequence : unread === 0) || shown.sequence < firstSequence) {
       this.#close((other) => other === channelId);
     } else if (!shown.isChecking && shown.checked < lastSequence) {
@@ -176,7 +178,7 @@ export class Notices {
     progress.isBusy = false;
   }
 
-  #readUpTo({ channelId, marks }) { return Math.max(marks?.read ?? 0, this.#memory.markIn(channelId)); }
+  #readUpTo({ channelId }) { return Math.max(slices.counts.get(channelId)?.marks?.read ?? 0, this.#memory.markIn(channelId)); }
 
   // Of the new messages, newest first, shows the newest one that addresses the user, or else the newest one.
   async #tell(channel, progress, messages, checked) {

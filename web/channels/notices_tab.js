@@ -16,7 +16,7 @@ function offNote(turnOn) {
 }
 
 /** @type {(details: import('./details.js').Details, channel: import('./details.js').Channel) => import('./details_panel.js').View} */
-export function noticesTab({ parts: { attention, noticeSettings, onChange } }, channel) {
+export function noticesTab({ parts: { attention, noticeSettings } }, channel) {
   const { channelId, isDirect } = channel;
   const choices = Object.entries(LEVELS).filter(([level]) => !isDirect || level !== 'mentions').map(([level, { label, note }]) => {
     const radio = make('input', { type: 'radio', name: 'notice-level', value: level });
@@ -25,10 +25,7 @@ export function noticesTab({ parts: { attention, noticeSettings, onChange } }, c
     return make('label', {}, radio, make('span', { class: 'row-text' }, label, make('small', {}, note + exception)));
   });
   const quiet = make('input', { type: 'checkbox', checked: memory.noticeLevel === 'mentions' ? '' : null });
-  quiet.addEventListener('change', () => {
-    memory.noticeLevel = quiet.checked ? 'mentions' : 'all';
-    onChange();
-  });
+  quiet.addEventListener('change', () => { memory.noticeLevel = quiet.checked ? 'mentions' : 'all'; });
   const content = [
     offNote(() => noticeSettings.turn(true)),
     make('fieldset', { class: 'levels' }, make('legend', {}, 'Notify me of'), ...choices),

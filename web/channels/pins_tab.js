@@ -4,6 +4,8 @@ import { CALL_OPTIONS, button, describe } from '../lib/forms.js';
 import { nameText } from '../people/names.js';
 import { refusalOf } from '../policy/rules.js';
 import { hitElement } from '../search/search_hit.js';
+import { signal, watch } from '../store/effects.js';
+import { place } from '../store/state.js';
 
 const PAUSE_MS = 1000; // between two loads, however busy the channel is
 
@@ -14,7 +16,7 @@ export function pinsTab(details, { channelId }) {
   const status = make('p', { class: 'part-note', role: 'status' }, 'Loading…');
   const refusal = make('p', { class: 'part-note' });
   let loadedState = '';
-  let drawn = '';
+  const loaded = signal([]);
   let isBusy = false;
 
   /** @param {Awaited<ReturnType<typeof attention.listPins>>[number]} pin */
@@ -32,10 +34,7 @@ export function pinsTab(details, { channelId }) {
       const pins = await attention.listPins();
       const mayPin = conversations.allows('curate', channelId);
       setText(status, pins.length > 0 ? '' : `Nothing is pinned here.${mayPin ? ' Choose “Pin” on a message to keep it at hand for everybody.' : ''}`);
-      if (JSON.stringify([mayPin, pins]) === drawn) return;
-      drawn = JSON.stringify([mayPin, pins]);
-      if (list.contains(document.activeElement)) list.focus();
-      list.replaceChildren(...pins.map(rowOf));
+      loaded.value = pins;
     } catch (error) {
       setText(status, `The pins could not be loaded. ${describe(error)}`);
     }
@@ -43,7 +42,7 @@ export function pinsTab(details, { channelId }) {
 
   async function follow() {
     setText(refusal, refusalOf(channels.get(channelId), 'curating'));
-    const state = `${channels.stateOf([channelId])} ${[...attention.pins]} ${conversations.allows('curate', channelId)}`;
+    const state = `${channels.stateOf([channelId])} ${[...place.pins]} ${conversations.allows('curate', channelId)}`;
     if (isBusy || state === loadedState) return;
     isBusy = true;
     loadedState = state;
@@ -54,5 +53,9 @@ export function pinsTab(details, { channelId }) {
     }, PAUSE_MS);
   }
 
+  watch(() => [loaded.value, conversations.allows('curate', channelId)], ([pins]) => {
+    if (list.contains(document.activeElement)) list.focus();
+    list.replaceChildren(...pins.map(rowOf));
+  });
   return { content: [list, status, refusal], follow };
 }

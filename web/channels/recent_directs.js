@@ -10,24 +10,21 @@ export class RecentDirects {
   #memory;
   /** @type {Set<string>} what the user had reason to look at stays until the page is loaded again */
   #kept = new Set();
-  /** @type {{of: Direct[] | null, latestMs: number, ids: Set<string>}} */
-  #recent = { of: null, latestMs: 0, ids: new Set() };
 
   /** @param {Pick<typeof import('../lib/memory.js').memory, 'draftIn' | 'workIn'>} memory */
   constructor(memory) { this.#memory = memory; }
 
   /**
    * @template {Direct} Channel
-   * @param {Channel[]} directs the same array for as long as it has the same channels
+   * @param {Channel[]} directs
    * @param {(channel: Channel) => boolean} isNeeded
    * @returns {Channel[]} in the same order
    */
   choose(directs, isNeeded) {
     for (const channel of directs) if (isNeeded(channel)) this.#kept.add(channel.channelId);
     if (directs.length <= SHOWN_MIN) return directs;
-    const latestMs = directs.reduce((latest, { lastUnixMs = 0 }) => Math.max(latest, lastUnixMs), 0);
-    if (this.#recent.of !== directs || this.#recent.latestMs !== latestMs) this.#recent = { of: directs, latestMs, ids: this.#rank(directs) };
-    return directs.filter(({ channelId }) => this.#kept.has(channelId) || this.#recent.ids.has(channelId));
+    const recent = this.#rank(directs);
+    return directs.filter(({ channelId }) => this.#kept.has(channelId) || recent.has(channelId));
   }
 
   /** @param {Direct[]} directs */

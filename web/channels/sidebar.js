@@ -8,7 +8,9 @@ import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
 import { watchPointer } from '../lib/pointer_watch.js';
 import { RecentDirects } from './recent_directs.js';
-import { SidebarSection, makeSectionElement, wantsAttention } from './sidebar_section.js';
+import { SidebarSection, makeSectionElement } from './sidebar_section.js';
+import { computed, derive, flush, follow, untracked, watch } from '../store/effects.js';
+import { place as open, tab } from '../store/state.js';
 
 /** @typedef {import('./sidebar_section.js').Listed} Listed */
 /** @typedef {{section: SidebarSection, index: number}} Place of a row */
@@ -23,15 +25,21 @@ export class Sidebar {
   #channels;
   #attention;
   #arranger;
-  #recent;
+  #conversations;
+  #recent = new RecentDirects(memory);
   #scroller = part('channels');
-  #state = { current: '', canArrange: false };
   /** @type {Map<string, SidebarSection>} in the order of the document */
   #sections = new Map();
-  /** @type {{sorted?: unknown, arrangement?: unknown, groups: Map<string, Listed[]>}} */
-  #grouped = { groups: new Map() };
+  /** @type {{value: Map<string, Listed[]>}} */
+  #groups = computed(() => (tab.isLocked ? new Map([['channels', []], ['directs', []]]) : group(this.#channels.sorted, this.arrangement)));
+  /** @type {{value: Listed[]}} */
+  #directs = derive(() => this.#chooseDirects());
+  /** @type {{value: Map<string, boolean>}} the conversations that want attention, and whether they mention the user */
+  #unread = derive(() => new Map(this.#channels.unread.filter(({ channelId, mentions }) => mentions > 0 || !memory.isMuted(channelId))
+    .map(({ channelId, mentions }) => [channelId, mentions > 0])));
+
   #isRevealing = false; // the open channel must be visible, until the user scrolls
-  #isPointedAt = watchPointer('#channels', () => this.#redraw());
+  #isPointedAt = watchPointer('#channels', () => this.#render());
   /** @type {{above?: Place, below?: Place}} where the hints lead */
   #hinted = {};
   /** @type {(() => void) | undefined} */
@@ -42,14 +50,14 @@ export class Sidebar {
    * @param {import('../raftogram.js').Client} options.client
    * @param {import('./channels.js').Channels} options.channels
    * @param {import('../attention/attention.js').Attention} options.attention
-   * @param {() => void} options.onChange the arrangement has changed
+   * @param {import('./conversations.js').Conversations} options.conversations
    */
-  constructor({ client, channels, attention, onChange }) {
+  constructor({ client, channels, attention, conversations }) {
+    this.#conversations = conversations;
     this.#channels = channels;
     this.#attention = attention;
-    this.#arranger = new Arranger(client, attention, onChange);
-    this.#recent = new RecentDirects(memory);
-    for (const id of ['channels', 'directs']) this.#sections.set(id, new SidebarSection(id, part(`${id}-part`), this.#state));
+    this.#arranger = new Arranger(client, attention);
+    for (const id of ['channels', 'directs']) this.#sections.set(id, new SidebarSection(id, part(`${id}-part`), this));
     const soon = perFrame(() => this.#draw(true));
     this.#scroller.addEventListener('scroll', soon, { passive: true });
     const observer = new ResizeObserver(soon);
@@ -63,6 +71,10 @@ export class Sidebar {
     for (const side of /** @type {const} */ (['above', 'below'])) part(`unread-${side}`).addEventListener('click', () => this.#focus(this.#hinted[side]));
     part('sidebar-note-close').addEventListener('click', () => this.tell(''));
     part('sidebar-undo').addEventListener('click', () => this.#undo?.());
+    watch(() => open.channelId, () => { this.#isRevealing = true; });
+    watch(() => [...this.#groups.value.keys()], (ids) => this.#keepSections(ids));
+    follow(() => this.#render());
+    watch(() => this.arrangement, () => this.#draw(true));
   }
 
   /** Whether there is an account to keep stars, sections and folding. */
@@ -106,27 +118,27 @@ export class Sidebar {
     setText(part('sidebar-note-text'), text);
   }
 
-  /** @param {string} channelId the open one, which the next render() shows */
-  select(channelId) {
-    this.#state.current = channelId;
-    this.#isRevealing = true;
-  }
-
   /**
    * The conversation above or below the open one, as they are shown.
    * @param {number} step
    */
   neighbour(step) {
     const shown = this.#shown;
-    const index = shown.findIndex(({ channelId }) => channelId === this.#state.current);
+    const index = shown.findIndex(({ channelId }) => channelId === open.channelId);
     return shown.at(index < 0 ? Math.min(step, 0) : (index + step) % shown.length)?.channelId ?? null;
   }
 
   /** @param {string} channelId */
-  focusOn(channelId) { this.#focus(this.#placeOf(channelId)); }
+  focusOn(channelId) {
+    flush();
+    this.#focus(this.#placeOf(channelId));
+  }
 
   /** @param {string} id */
-  focusOnSection(id) { this.#sections.get(id)?.element.querySelector('button')?.focus(); }
+  focusOnSection(id) {
+    flush();
+    this.#sections.get(id)?.element.querySelector('button')?.focus();
+  }
 
   /** @param {(channelId: string) => boolean} isGone closes the menu of such a conversation, which shows its name */
   forget(isGone) {
@@ -134,32 +146,27 @@ export class Sidebar {
     if (menu instanceof HTMLDialogElement && menu.dataset.channelId && isGone(menu.dataset.channelId)) menu.close();
   }
 
-  // Takes every name out of the document.
-  clear() {
-    this.tell('');
-    this.#grouped = { groups: new Map() };
-    this.#keepSections(['channels', 'directs']);
-    for (const { rows } of this.#sections.values()) rows.take([]);
-    this.#draw(true);
+  #chooseDirects() {
+    const current = open.channelId;
+    const all = (this.#groups.value.get('directs') ?? []).map(({ channelId }) => this.#channels.get(channelId));
+    // Not at every keystroke of a draft.
+    return untracked(() => this.#recent.choose(all, ({ channelId, unread }) => unread > 0 || channelId === current)
+      .map(({ channelId }) => this.#channels.about(channelId)));
   }
 
-  render() {
+  // Places the rows, each of which draws itself.
+  #render() {
     const { arrangement } = this;
     const { sorted, isLoaded, isSwept } = this.#channels;
-    const { current } = this.#state;
-    this.#state.canArrange = this.canArrange;
-    let hasMoved = this.#grouped.arrangement !== arrangement;
-    if (hasMoved || this.#grouped.sorted !== sorted) {
-      this.#grouped = { sorted, arrangement, groups: group(sorted, arrangement) };
-      this.#keepSections([...this.#grouped.groups.keys()]);
-    }
+    const current = open.channelId ?? '';
+    let hasMoved = false;
     for (const [id, section] of this.#sections) {
-      const all = this.#grouped.groups.get(id) ?? [];
-      const channels = id === 'directs' ? this.#recent.choose(all, ({ channelId, unread }) => unread > 0 || channelId === current) : all;
+      const all = this.#groups.value.get(id) ?? [];
+      const channels = id === 'directs' ? this.#directs.value : all;
       const name = arrangement.sections.find((own) => own.id === id)?.name ?? NAMES[id];
-      const isUnused = all.length === 0 && (id === 'starred' || (id === 'directs' && part('new-direct-button').hidden));
+      const isUnused = all.length === 0 && (id === 'starred' || (id === 'directs' && !this.#conversations.mayCreate));
       section.element.toggleAttribute('hidden', isUnused);
-      hasMoved = section.show(channels, { name, isFolded: arrangement.folded.has(id), isHeld: this.#isPointedAt() }) || hasMoved;
+      hasMoved = section.show(channels, { name, isFolded: arrangement.folded.has(id), isHeld: this.#isPointedAt(), unread: this.#unread.value }) || hasMoved;
     }
     part('directs-empty').toggleAttribute('hidden', sorted[0]?.isDirect === true);
     part('channels-empty').toggleAttribute('hidden', !isLoaded || sorted.at(-1)?.isDirect === false);
@@ -169,14 +176,17 @@ export class Sidebar {
     this.#isRevealing = !isSwept; // while the list is growing, the open channel moves down
   }
 
-  #redraw() { if (!part('app').hidden) this.render(); }
-
   get #shown() { return [...this.#sections.values()].flatMap(({ rows }) => rows.items); }
 
   /** @param {string[]} ids in order */
   #keepSections(ids) {
-    for (const [id, { element }] of this.#sections) if (!ids.includes(id)) element.remove();
-    this.#sections = new Map(ids.map((id) => [id, this.#sections.get(id) ?? new SidebarSection(id, makeSectionElement(id !== 'starred'), this.#state)]));
+    for (const [id, { element, rows }] of this.#sections) {
+      if (ids.includes(id)) continue;
+      rows.take([]);
+      rows.render(); // ends their views
+      element.remove();
+    }
+    this.#sections = new Map(ids.map((id) => [id, this.#sections.get(id) ?? new SidebarSection(id, makeSectionElement(id !== 'starred'), this)]));
     const holder = part('sections');
     [...this.#sections.values()].forEach(({ element }, i) => { if (holder.children[i] !== element) holder.insertBefore(element, holder.children[i]); });
   }
@@ -192,10 +202,11 @@ export class Sidebar {
   #hint() {
     /** @type {Record<'above' | 'below', (Place & {isUrgent: boolean})[]>} */
     const unseen = { above: [], below: [] };
+    const [unread, current] = [this.#unread.value, open.channelId];
     for (const section of this.#sections.values()) {
-      section.rows.items.forEach((channel, index) => {
-        const distance = wantsAttention(channel) && channel.channelId !== this.#state.current ? section.rows.distanceTo(index, -0.4) : 0;
-        if (distance !== 0) unseen[distance < 0 ? 'above' : 'below'].push({ section, index, isUrgent: channel.mentions > 0 });
+      section.rows.items.forEach(({ channelId }, index) => {
+        const distance = unread.has(channelId) && channelId !== current ? section.rows.distanceTo(index, -0.4) : 0;
+        if (distance !== 0) unseen[distance < 0 ? 'above' : 'below'].push({ section, index, isUrgent: unread.get(channelId) === true });
       });
     }
     unseen.above.reverse();

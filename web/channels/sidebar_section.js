@@ -4,29 +4,30 @@ import { icon, make, part, setText } from '../lib/dom.js';
 import { plural } from '../lib/format.js';
 import { memory } from '../lib/memory.js';
 import { VirtualList } from '../lib/virtual_list.js';
+import { watch } from '../store/effects.js';
+import { place, slices } from '../store/state.js';
 
-/** @typedef {import('../people/channel_names.js').Named & {channelId: string, lastSequence: number, unread: number, mentions: number}} Listed */
-/** @typedef {{current: string, canArrange: boolean}} State of the sidebar */
+/** @typedef {import('../people/channel_names.js').Named & {channelId: string}} Listed */
+/** @typedef {{canArrange: boolean}} State of the sidebar */
 
 const UNREAD_MAX = 99; // larger numbers are shown as 99+
-
-/** @param {Listed} channel */
-export const wantsAttention = ({ channelId, unread, mentions }) => unread > 0 && (mentions > 0 || !memory.isMuted(channelId));
 
 /** @param {string} label */
 const menuButton = (label) =>
   make('button', { type: 'button', class: 'icon-button menu-button', 'aria-haspopup': 'dialog', 'aria-label': label, title: label }, icon('more'));
 
-/** @param {Listed} channel */
-function makeRow(channel) {
+/** @type {(channel: Listed, state: State) => HTMLElement} */
+function makeRow(channel, state) {
   const { channelId } = channel;
-  return make('li', { 'data-channel-id': channelId },
+  const row = make('li', { 'data-channel-id': channelId },
     make('a', { class: 'channel', href: `#${encodeURIComponent(channelId)}` },
       signOf(channel, memory.subject),
       make('span', { class: 'channel-name', dir: 'auto' }),
       make('span', { class: 'draft', hidden: '' }),
       make('span', { class: 'mentions' }),
       make('span', { class: 'unread' })));
+  watch(() => lookOf(slices.channels.get(channelId) ?? channel, state), (look) => fillRow(row, look));
+  return row;
 }
 
 /**
@@ -41,22 +42,21 @@ function showCount(mark, count, text, noun) {
   else mark.removeAttribute('aria-label');
 }
 
-/** @type {WeakMap<HTMLElement, string>} what each row shows */
-const drawn = new WeakMap();
-
 /**
- * @param {HTMLElement} row
  * @param {Listed} channel
  * @param {State} state
  */
-function fillRow(row, channel, { current, canArrange }) {
-  const { channelId, name, unread, mentions, isPrivate, isDirect } = channel;
-  const isCurrent = channelId === current;
-  const isMuted = memory.isMuted(channelId);
+function lookOf(channel, { canArrange }) {
+  const { channelId } = channel;
+  const { unread = 0, mentions = 0 } = slices.counts.get(channelId) ?? {};
+  const isCurrent = channelId === place.channelId;
   const hasDraft = !isCurrent && (memory.draftIn(channelId) !== '' || Boolean(memory.workIn(channelId)));
-  const look = [unread, mentions, isCurrent, isMuted, hasDraft, canArrange, name].join();
-  if (drawn.get(row) === look) return;
-  drawn.set(row, look);
+  return { channel, unread, mentions, isCurrent, isMuted: memory.isMuted(channelId), hasDraft, canArrange };
+}
+
+/** @type {(row: HTMLElement, look: ReturnType<typeof lookOf>) => void} */
+function fillRow(row, { channel, unread, mentions, isCurrent, isMuted, hasDraft, canArrange }) {
+  const { channelId, name, isPrivate, isDirect } = channel;
   const [link, more] = row.children;
   const [, label, draft, mentionMark, mark] = link.children;
   showTitle(/** @type {HTMLElement} */ (label), channel, name || channelId, memory.subject);
@@ -109,22 +109,21 @@ export class SidebarSection {
       list: this.#list,
       scroller: part('channels'),
       keyOf: ({ channelId }) => channelId,
-      makeRow,
-      fillRow: (row, channel) => fillRow(row, channel, state),
+      makeRow: (channel) => makeRow(channel, state),
     });
   }
 
   /**
    * A folded section keeps the open conversation and the unread ones.
    * @param {Listed[]} channels
-   * @param {{name: string, isFolded: boolean, isHeld: boolean}} options `isHeld`: somebody points at the sidebar, so
+   * @param {{name: string, isFolded: boolean, isHeld: boolean, unread: Map<string, boolean>}} options `isHeld`: somebody points at the sidebar, so
    *   reading and new messages must not move its rows
    * @returns {boolean} whether the height has changed
    */
-  show(channels, { name, isFolded, isHeld }) {
-    const { current, canArrange } = this.#state;
-    const held = isHeld && isFolded && this.isFolded ? new Set(this.rows.items) : null;
-    const shown = !isFolded ? channels : channels.filter((channel) => channel.channelId === current || (held?.has(channel) ?? wantsAttention(channel)));
+  show(channels, { name, isFolded, isHeld, unread }) {
+    const { canArrange } = this.#state;
+    const held = isHeld && isFolded && this.isFolded ? new Set(this.rows.items.map(({ channelId }) => channelId)) : null;
+    const shown = !isFolded ? channels : channels.filter(({ channelId }) => channelId === place.channelId || (held ?? unread).has(channelId));
     this.isFolded = isFolded;
     if (this.#name.textContent !== name) this.#list.setAttribute('aria-label', name);
     setText(this.#name, name);
@@ -134,7 +133,7 @@ export class SidebarSection {
     }
     if (this.#fold.getAttribute('aria-expanded') !== String(!isFolded)) this.#fold.setAttribute('aria-expanded', String(!isFolded));
     this.element.classList.toggle('is-folded', isFolded);
-    this.element.classList.toggle('holds-unread', held !== null && channels.some((channel) => wantsAttention(channel) && !shown.includes(channel)));
+    this.element.classList.toggle('holds-unread', held !== null && channels.some((channel) => unread.has(channel.channelId) && !shown.includes(channel)));
     return this.rows.take(shown);
   }
 }

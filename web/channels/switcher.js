@@ -168,7 +168,7 @@ class Switcher {
     const { sign, words } = this.#query;
     const { channels, person, search } = this.#parts;
     const beyond = this.#channelSearch.found.filter(({ channelId }) => !channels.isListed(channelId));
-    const listed = [...channels.sorted, ...beyond].filter(({ isDirect }) => sign !== (isDirect ? '#' : '@'));
+    const listed = [...channels.sorted.map(({ channelId }) => channels.get(channelId)), ...beyond].filter(({ isDirect }) => sign !== (isDirect ? '#' : '@'));
     const met = new Set([person.name, ...listed.flatMap(({ isDirect, memberIds }) => (isDirect && memberIds.length === 2 ? memberIds : []))]);
     const userIds = sign === '#' ? [] : [...new Set([...this.#userIds, ...references.names])]
       .filter((userId) => !met.has(userId) && !directory.account(userId)?.isDisabled);

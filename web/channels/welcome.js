@@ -4,6 +4,8 @@ import { make, part, setText } from '../lib/dom.js';
 import { organization } from '../organization/organization.js';
 import { isGuest } from '../guests/guests.js';
 import { tabNotes } from '../accounts/session.js';
+import { afterChange, follow, signal, watch } from '../store/effects.js';
+import { place, session, tab } from '../store/state.js';
 
 const ACCOUNTS_ASKED = 20; // the first accounts may be bots
 
@@ -11,9 +13,7 @@ export class Welcome {
   #client;
   #login;
   #channels;
-  #isOpen = false;
-  #isAlone = false; // the admin's is the only account of a person
-  #drawn = '';
+  #isAlone = signal(false); // the admin's is the only account of a person
 
   /**
    * @param {object} options
@@ -26,44 +26,42 @@ export class Welcome {
     this.#login = login;
     this.#channels = channels;
     client.on('hello', () => this.#countPeople());
-    directory.onChange(() => { if (this.#isAlone) this.#countPeople(); });
+    afterChange(() => [directory.version, tab.polls], () => { if (this.#isAlone.value) this.#countPeople(); });
     part('invite-hint-close').addEventListener('click', () => {
       tabNotes.set('inviteHint', 'closed');
-      this.show(this.#isOpen);
+      this.#show();
+    });
+    follow(() => { if (!tab.isLocked) this.#show(); });
+    watch(() => (channels.isLoaded ? this.#howToInvite() : []), (how) => {
+      part('welcome-invite').hidden = how.length === 0;
+      part('welcome-invite-text').replaceChildren(...how.map((text, i) => (i === 1 ? make('code', {}, text) : text)));
     });
   }
 
-  get #mayInvite() { return this.#client.hello?.hasAccounts === true && this.#login.subject !== '' && this.#login.allowsOnCluster('users'); }
+  get #mayInvite() { return session.hello?.hasAccounts === true && this.#login.subject !== '' && this.#login.allowsOnCluster('users'); }
 
   async #countPeople() {
     if (!this.#mayInvite) return;
     const page = await this.#client.call('ListUsers', { limit: ACCOUNTS_ASKED }).catch(() => null);
-    this.#isAlone = page !== null && !page.hasMore && page.users.filter(({ isBot }) => !isBot).length === 1;
-    this.show(this.#isOpen);
+    this.#isAlone.value = page !== null && !page.hasMore && page.users.filter(({ isBot }) => !isBot).length === 1;
   }
 
-  /** @param {boolean} isOpen whether a channel is open */
-  show(isOpen) {
-    this.#isOpen = isOpen;
+  #show() {
+    const isOpen = place.channelId !== null;
     const { isLoaded, size } = this.#channels;
     const isEmpty = isLoaded && size === 0;
     const mayCreate = this.#login.mayAllow('create');
     // The first admin has nothing to browse.
-    const mayBrowse = isLoaded && !isGuest() && this.#channels.wantsJoined() && this.#login.mayAllow('read') && !(isEmpty && this.#isAlone);
+    const mayBrowse = isLoaded && !isGuest() && this.#channels.wantsJoined() && this.#login.mayAllow('read') && !(isEmpty && this.#isAlone.value);
     part('welcome-browse').hidden = !mayBrowse;
-    part('invite-hint').hidden = !isOpen || !this.#isAlone || !this.#mayInvite || tabNotes.get('inviteHint') !== '';
+    part('invite-hint').hidden = !isOpen || !this.#isAlone.value || !this.#mayInvite || tabNotes.get('inviteHint') !== '';
     part('app').classList.toggle('is-empty', isEmpty);
     part('welcome').hidden = isOpen;
-    part('welcome-import').hidden = !isEmpty || !this.#isAlone || !this.#mayInvite;
+    part('welcome-import').hidden = !isEmpty || !this.#isAlone.value || !this.#mayInvite;
     part('welcome-create').hidden = !isLoaded || !mayCreate;
     part('welcome-button').hidden = !isLoaded || !mayCreate;
     setText(part('welcome-title'), !isLoaded ? 'Connecting…' : !isEmpty ? 'Choose a channel' : mayCreate || mayBrowse ? `Welcome to ${organization.name}` : 'No channel yet');
     setText(part('welcome-text'), isEmpty && mayBrowse ? 'You have not joined a channel yet.' : this.#lead(isEmpty, mayCreate));
-    const how = isLoaded ? this.#howToInvite() : [];
-    part('welcome-invite').hidden = how.length === 0;
-    if (how.join() === this.#drawn) return; // the user may be selecting the address
-    this.#drawn = how.join();
-    part('welcome-invite-text').replaceChildren(...how.map((text, i) => (i === 1 ? make('code', {}, text) : text)));
   }
 
   /**
@@ -81,7 +79,7 @@ export class Welcome {
 
   /** @returns {string[]} a sentence, and perhaps something to copy */
   #howToInvite() {
-    const { hello } = this.#client;
+    const { hello } = session;
     if (this.#mayInvite) return ['Create an invite link and send it to your team. Everybody chooses their own username and password.'];
     if (!hello?.wantsToken) return ['No login is needed. Whoever can reach this address can join: ', String(hello?.publicUrl || new URL('.', window.location.href))];
     if (hello.hasAccounts || hello.tokenUrl || !this.#login.allowsOnCluster('operate')) return [];

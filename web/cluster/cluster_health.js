@@ -2,6 +2,7 @@
 // for those who may call it.
 import { backupHealthOf } from '../backups/backup_health.js';
 import { plural } from '../lib/format.js';
+import { tab } from '../store/state.js';
 
 /** @typedef {import('../raftogram.js').Methods['Status'][1]} Status */
 /** @typedef {{nodeId: string, isDown: boolean, isVoter: boolean, isReplica: boolean}} Server */
@@ -46,11 +47,7 @@ export function healthOf({ nodeId: ownId, role: ownRole, members, configDifferen
   return { servers, sign: '', text: `${running} ${margin}` };
 }
 
-export class ClusterHealth extends EventTarget {
-  /** @type {Health | null} null while it is not known; the event `change` follows every poll */
-  current = null;
-  /** @type {import('../backups/backup_health.js').BackupHealth | undefined} known together with `current` */
-  backups;
+export class ClusterHealth {
   #client;
   #mayAsk;
   #timer = 0;
@@ -58,12 +55,11 @@ export class ClusterHealth extends EventTarget {
 
   /** What is wrong, in two or three words; empty while all is well. */
   get sign() {
-    return this.current?.sign || this.backups?.sign || '';
+    return tab.health?.sign || tab.backups?.sign || '';
   }
 
   /** @param {{client: import('../raftogram.js').Client, mayAsk: () => boolean}} options */
   constructor({ client, mayAsk }) {
-    super();
     this.#client = client;
     this.#mayAsk = mayAsk;
     client.on('leader', () => this.poll());
@@ -78,9 +74,8 @@ export class ClusterHealth extends EventTarget {
     const canAsk = this.#client.state === 'open' && this.#mayAsk();
     const status = canAsk ? await this.#client.call('Status', {}, { timeoutMs: POLL_WHILE_DOWN_MS }).catch(() => null) : null;
     if (round !== this.#round) return;
-    this.current = status?.members.length ? healthOf(status) : null;
-    this.backups = status && this.current ? backupHealthOf(status.backups, Date.now()) : undefined;
-    this.#timer = window.setTimeout(() => this.poll(), this.current?.sign ? POLL_WHILE_DOWN_MS : POLL_MS);
-    this.dispatchEvent(new Event('change'));
+    tab.health = status?.members.length ? healthOf(status) : null;
+    tab.backups = status && tab.health ? backupHealthOf(status.backups, Date.now()) : undefined;
+    this.#timer = window.setTimeout(() => this.poll(), tab.health?.sign ? POLL_WHILE_DOWN_MS : POLL_MS);
   }
 }

@@ -2,13 +2,13 @@
 // its own state changes every second. So a state is shown only after it has lasted for a while:
 // 'good', 'quorum' (nodes answer, but have no quorum), 'lost' (no node answers) or 'login' (a node
 // answers, and wants a token).
+import { tab } from '../store/state.js';
 
 const OUTAGE_AFTER_MS = 1500; // a shorter outage is not shown
 const GOOD_AFTER_MS = 1000; // nor is a node that promises too much
 
 export class ClusterState {
   #client;
-  #onChange;
   #shown = 'starting';
   #timer = null;
   #awaited = ''; // the state that the timer is for
@@ -17,9 +17,8 @@ export class ClusterState {
   #isLoggingIn = false;
   #good = null; // last text of a good state
 
-  constructor({ client, onChange }) {
+  constructor({ client }) {
     this.#client = client;
-    this.#onChange = onChange;
     client.on('state', ({ state, reason }) => {
       // A node without a quorum cannot check a session, so the client never gets as far as `leader`.
       if (state === 'waiting') this.#failures = reason && !client.hello.hasQuorum ? 1 : this.#failures + 1;
@@ -71,7 +70,7 @@ export class ClusterState {
     else if (now === 'good') this.#await('good', GOOD_AFTER_MS);
     else if (this.isOutage) this.#show(now);
     else this.#await('outage', OUTAGE_AFTER_MS);
-    this.#onChange();
+    tab.connection = { shown: this.#shown, ...this.description };
   }
 
   #await(awaited, pauseMs) {

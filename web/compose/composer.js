@@ -11,6 +11,7 @@ import { byteCount } from '../lib/format.js';
 import { alertAbout } from './send_alerts.js';
 import { directTypingTo } from '../lib/typing_focus.js';
 import { UploadTray } from '../files/upload_tray.js';
+import { afterChange } from '../store/effects.js';
 
 const BYTES_MAX = 65536; // until a node has reported its limit
 const isTouch = window.matchMedia('(pointer: coarse)');
@@ -80,7 +81,7 @@ export class Composer {
     });
     client.on('hello', () => this.#changed());
     timeline.addEventListener('change', () => this.refresh());
-    directory.onChange(() => this.refresh());
+    afterChange(() => directory.version, () => this.refresh());
     directTypingTo(this.#field, () => timeline.isCovered && !this.#field.closest('.side-panel'));
   }
 

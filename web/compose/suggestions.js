@@ -12,6 +12,7 @@ import { EVERYONE_NOTES, begunCommand, begunStoredReference, mentionChoices, wit
 import { Mentionable } from '../people/mentionable.js';
 import { avatar, nameElement } from '../people/names.js';
 import { ALL, EVERYONE, begunReference } from '../references.js';
+import { afterChange } from '../store/effects.js';
 
 const SHOWN_MAX = 8;
 const TYPING_PAUSE_MS = 150;
@@ -37,7 +38,6 @@ export class Suggestions {
   constructor({ client, channels, conversations, timeline, person, commandsOf }) {
     this.#commandsOf = commandsOf;
     this.#mayMentionEveryone = () => conversations.allows('mention_everyone', timeline.channelId);
-    groups.onChange(() => this.#refresh());
     this.#mentionable = new Mentionable({
       client,
       channel: () => channels.get(timeline.channelId),
@@ -54,7 +54,7 @@ export class Suggestions {
     this.#field.addEventListener('compositionend', () => this.#update());
     for (const type of ['blur', 'replace']) this.#field.addEventListener(type, () => this.#close());
     for (const type of ['keyup', 'click']) this.#field.addEventListener(type, () => this.#closeIfMoved());
-    directory.onChange(() => this.#refresh());
+    afterChange(() => [directory.version, groups.version], () => this.#refresh());
     this.#field.addEventListener('keydown', (event) => this.#pressed(event), { capture: true });
     this.#list.addEventListener('pointerdown', (event) => event.preventDefault()); // the field keeps the focus
     this.#list.addEventListener('click', (event) => {

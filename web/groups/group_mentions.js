@@ -4,6 +4,7 @@ import { make } from '../lib/dom.js';
 import { plural } from '../lib/format.js';
 import { directory } from '../people/directory.js';
 import { groups } from './known_groups.js';
+import { afterChange } from '../store/effects.js';
 
 /** @param {import('./known_groups.js').Group} group */
 export const groupSummary = ({ groupId, name, memberIds }) =>
@@ -24,4 +25,4 @@ export function groupMention(groupId) {
   return element;
 }
 
-groups.onChange(() => document.querySelectorAll('a[data-group]').forEach(fill));
+afterChange(() => groups.version, () => document.querySelectorAll('a[data-group]').forEach(fill));

@@ -1,6 +1,7 @@
 // The groups that this tab knows. None is loaded until a message mentions it, or the user begins a mention.
 import { isPassing } from '../raftogram.js';
 import { directory } from '../people/directory.js';
+import { session, slices } from '../store/state.js';
 
 /** @typedef {import('../raftogram.js').Methods['ListGroups'][1]['groups'][number]} Group */
 
@@ -21,23 +22,27 @@ const GROUP_ID = /^[a-z][a-z0-9_-]{0,31}$/;
 const textBefore = (id) => (id.slice(0, -1) + String.fromCharCode(id.charCodeAt(id.length - 1) - 1)).padEnd(ID_MAX, 'z');
 
 class KnownGroups {
-  /** @type {Map<string, Group>} */
-  #groups = new Map();
-  /** @type {Map<string, {atMs: number, hasMore: Promise<boolean>}>} the recent calls, by their parameters */
+  /** @type {Map<string, {atMs: number, next: Promise<string>}>} the recent calls, by their parameters */
   #calls = new Map();
-  /** @type {Set<() => void>} */
-  #listeners = new Set();
 
-  /** @param {() => void} listener called when a group has been loaded, has changed or is gone */
-  onChange(listener) { this.#listeners.add(listener); }
+  get version() { return slices.groups.version; }
 
   /** @param {string} groupId */
-  get(groupId) { return this.#groups.get(groupId); }
+  get(groupId) { return slices.groups.get(groupId); }
 
-  get all() { return [...this.#groups.values()]; }
+  get all() { return slices.groups.values().sort((a, b) => (a.groupId < b.groupId ? -1 : 1)); }
+
+  /** For a new connection: replaces what was restored or asked for before it. */
+  async refresh() {
+    if (slices.groups.size + this.#calls.size === 0) return;
+    for (let after = '', count = 0; count < KNOWN_MAX; count += PAGE) {
+      after = await this.#fetch(after, PAGE).catch(() => ''); // each is asked for again when it is drawn
+      if (!after) return;
+    }
+  }
 
   /**
-   * As far as it is known now. The listeners are called if it turns out otherwise.
+   * As far as it is known now.
    * @param {string} groupId
    * @param {string} userId
    */
@@ -80,34 +85,34 @@ class KnownGroups {
     const key = `${limit} ${afterGroupId}`;
     let call = this.#calls.get(key);
     if (!call || performance.now() - call.atMs >= freshMs) {
-      call = { atMs: performance.now(), hasMore: this.#fetch(afterGroupId, limit) };
-      call.hasMore.catch(() => this.#calls.delete(key));
+      call = { atMs: performance.now(), next: this.#fetch(afterGroupId, limit) };
+      call.next.catch(() => this.#calls.delete(key));
       this.#calls.set(key, call);
       if (this.#calls.size > KNOWN_MAX) this.#calls.delete([...this.#calls.keys()][0]);
     }
-    return call.hasMore;
+    return call.next;
   }
 
   /**
-   * A guest, and anybody on an earlier release, has no groups.
+   * A guest, and anybody on an earlier release, has no groups. Resolves to the last id if more follow.
    * @param {string} afterGroupId
    * @param {number} limit
    */
   async #fetch(afterGroupId, limit) {
     const { client } = directory;
-    if (!client?.hello?.hasAccounts || directory.account(directory.ownUserId)?.isGuest) return false;
+    if (!client?.hello) return '';
+    if (!client.hello.hasAccounts || session.identity?.isGuest) {
+      slices.groups.replace([]);
+      return '';
+    }
     const { groups, hasMore } = await client.call('ListGroups', { afterGroupId, limit }, { timeoutMs: CALL_MS }).catch((error) => {
       if (isPassing(error) && error.reason !== 'MEMBER_TOO_OLD') throw error;
       return { groups: /** @type {Group[]} */ ([]), hasMore: false };
     });
     const last = groups.at(-1)?.groupId ?? '';
-    const before = this.all.filter(({ groupId }) => groupId > afterGroupId && (!hasMore || groupId <= last));
-    if (JSON.stringify(before) === JSON.stringify(groups)) return hasMore;
-    for (const { groupId } of before) this.#groups.delete(groupId);
-    for (const group of groups) this.#groups.set(group.groupId, group);
-    for (const groupId of [...this.#groups.keys()].slice(0, -KNOWN_MAX)) this.#groups.delete(groupId);
-    for (const listener of this.#listeners) listener();
-    return hasMore;
+    slices.groups.replace(groups.map((group) => [group.groupId, group]), (groupId) => groupId > afterGroupId && (!hasMore || groupId <= last));
+    for (const groupId of slices.groups.keys().slice(0, -KNOWN_MAX)) slices.groups.delete(groupId);
+    return hasMore ? last : '';
   }
 }
 

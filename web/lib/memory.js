@@ -5,6 +5,7 @@
 // the page is open. What waits to be sent has a store of its own, outbox_store.js.
 // Each subject, and without logins each name, has its own drafts, positions and muted channels.
 import { wellFormed } from './text.js';
+import { session, slices } from '../store/state.js';
 
 const PREFIX = 'raftogram.';
 const POSITIONS_MAX = 2000; // channels that were read last; the others have a baseline
@@ -19,6 +20,9 @@ const BY_CHANNEL = ['read', 'baselines', 'own', 'places', 'unreadMarks', 'seenRe
 // Keys that say nothing about a user, and those of session.js.
 const IMPERSONAL = /^(theme|nodes|clusterId|clusterChanged|hasAccounts|organization|session(\/.*)?|note\..*)$/;
 
+const SHOWN = /^(draft\..*|work\..*|muted|noticeLevel|notices|seenReplies|hasAccounts|subject)$/s; // views follow these
+
+let revision = 0;
 const unstored = new Map(); // storage/key -> value
 let isErased = false; // nothing is stored again until the page has reloaded
 
@@ -37,7 +41,15 @@ const isWork = (name) => name.startsWith('work.');
 const isUnfinished = (name) => isDraft(name) || isWork(name);
 const isPersonal = (name) => isUnfinished(name) || name === 'muted' || name === 'noticeLevel' || OF_CLUSTER.includes(name);
 
-const read = (storage, name, fallback) => readKey(storage, isPersonal(name) ? scoped(name) : name, fallback);
+// Makes the running view depend on a value, and on whose it is.
+function tracked(name) {
+  if (SHOWN.test(name)) for (const key of [name, 'subject']) slices.revisions.get(key);
+  return name;
+}
+
+function revise(name) { if (SHOWN.test(name)) slices.revisions.set(name, revision += 1); }
+
+const read = (storage, name, fallback) => readKey(storage, isPersonal(tracked(name)) ? scoped(name) : name, fallback);
 const write = (storage, name, value) => writeKey(storage, isPersonal(name) ? scoped(name) : name, value);
 
 function readKey(storage, key, fallback) {
@@ -63,6 +75,9 @@ function writeKey(storage, key, value) {
   } catch {
     unstored.set(place, value);
     return value === undefined;
+  } finally {
+    if (parsed.get(nameOf(key)) !== value) parsed.delete(nameOf(key));
+    revise(nameOf(key));
   }
 }
 
@@ -122,7 +137,7 @@ const parsed = new Map(); // key -> map by channel
 const loosely = new Map(); // key of a channel -> baseline, of those beyond BASELINES_UNITS_MAX
 
 function mapOf(key) {
-  if (!parsed.has(key)) parsed.set(key, read('localStorage', key, {}));
+  if (!parsed.has(tracked(key))) parsed.set(key, read('localStorage', key, {}));
   return parsed.get(key);
 }
 
@@ -156,6 +171,7 @@ globalThis.addEventListener('storage', ({ key }) => {
   if (key === null) parsed.clear();
   else parsed.delete(nameOf(key.slice(PREFIX.length)));
   if (key?.startsWith(PREFIX)) unstored.delete(`localStorage/${key.slice(PREFIX.length)}`);
+  revise(key === null ? 'subject' : nameOf(key.slice(PREFIX.length)));
 });
 
 // The draft of a tab that ends is left to the next one, unless another tab has left one there.
@@ -167,13 +183,16 @@ globalThis.addEventListener('pagehide', () => {
 
 export const memory = {
   // Who last logged in in this tab; '': no login. It is known before a node answers.
-  get subject() { return subject; },
+  get subject() {
+    tracked('subject');
+    return subject;
+  },
 
   set subject(next) {
     subject = next;
-    write('sessionStorage', 'subject', next || undefined);
     parsed.clear();
     loosely.clear();
+    write('sessionStorage', 'subject', next || undefined);
     if (next) STORAGES.forEach(adopt);
   },
 
@@ -219,6 +238,7 @@ export const memory = {
     namePrefix = !userName || userName === read('localStorage', 'firstName', userName) ? '' : `~${encodeURIComponent(userName)}/`;
     parsed.clear();
     loosely.clear();
+    revise('subject');
     return namePrefix !== before;
   },
 
@@ -352,7 +372,7 @@ export const memory = {
   },
 
   // The levels that the cluster keeps for an account, by channel id. They replace those of this browser. null: none.
-  accountLevels: /** @type {Map<string, string> | null} */ (null),
+  get accountLevels() { return session.isJoinedOnly ? slices.levels : null; },
 
   isMuted(channelId) { return this.noticeLevelIn(channelId) === 'none'; },
 

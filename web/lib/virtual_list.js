@@ -1,5 +1,6 @@
 // A long list in a scroller that it may share with others. Only the visible rows, and some around them, are in the
 // document; a row with the focus stays. All rows have the height `--row`. Only measure() reads the layout.
+import { scope } from '../store/effects.js';
 
 const AROUND = 12; // rows above and below the visible ones
 const WHOLE_MAX = 30; // rows of a list that is in the document wherever the view is
@@ -11,10 +12,9 @@ export class VirtualList {
   #scroller;
   #keyOf;
   #makeRow;
-  #fillRow;
   /** @type {Item[]} */
   items = [];
-  /** @type {Map<string, {row: HTMLElement, place: string}>} */
+  /** @type {Map<string, {row: HTMLElement, place: string, stop: () => void}>} */
   #rows = new Map();
   #view = HIDDEN_VIEW; // `top` counts from the list's own
 
@@ -23,15 +23,13 @@ export class VirtualList {
    * @param {HTMLElement} options.list
    * @param {HTMLElement} options.scroller
    * @param {(item: Item) => string} options.keyOf
-   * @param {(item: Item) => HTMLElement} options.makeRow
-   * @param {(row: HTMLElement, item: Item) => void} options.fillRow shows what may have changed since
+   * @param {(item: Item) => HTMLElement} options.makeRow the views that it creates end with the row
    */
-  constructor({ list, scroller, keyOf, makeRow, fillRow }) {
+  constructor({ list, scroller, keyOf, makeRow }) {
     this.#list = list;
     this.#scroller = scroller;
     this.#keyOf = keyOf;
     this.#makeRow = makeRow;
-    this.#fillRow = fillRow;
   }
 
   /**
@@ -66,8 +64,9 @@ export class VirtualList {
 
   render() {
     const wanted = this.#wanted();
-    for (const [key, { row }] of this.#rows) {
+    for (const [key, { row, stop }] of this.#rows) {
       if (wanted.has(key)) continue;
+      stop();
       row.remove();
       this.#rows.delete(key);
     }
@@ -97,11 +96,10 @@ export class VirtualList {
    */
   #put(key, index, position) {
     const item = this.items[index];
-    const drawn = this.#rows.get(key) ?? { row: this.#makeRow(item), place: '' };
+    const drawn = this.#rows.get(key) ?? scope(() => ({ row: this.#makeRow(item), place: '' }));
     const { row } = drawn;
     const place = `${index}/${this.items.length}`;
     this.#rows.set(key, drawn);
-    this.#fillRow(row, item);
     if (drawn.place !== place) {
       drawn.place = place;
       row.style.transform = `translateY(${index}00%)`;

@@ -15,6 +15,7 @@ import { EVERYONE, isAddressed, isMentioned, references } from '../references.js
 import { authorOf, isMemberChange } from '../lib/story.js';
 import { cut } from '../lib/text.js';
 import { placeFocus } from '../lib/typing_focus.js';
+import { afterChange } from '../store/effects.js';
 
 const GROUP_MS = 5 * 60 * 1000; // consecutive messages of one author within this time are grouped
 const QUOTED_MAX = 120; // characters of a quoted message
@@ -137,7 +138,7 @@ export function quoteWords({ view, isGone }) {
 const quotes = new WeakMap(); // the element with a quote's words -> the quote
 
 // The names in an excerpt may load after it is drawn.
-directory.onChange(perFrame(() => {
+afterChange(() => directory.version, perFrame(() => {
   for (const element of document.querySelectorAll('.quote > bdi:last-child')) {
     if (quotes.has(element)) setText(element, quoteWords(quotes.get(element)));
   }

@@ -3,6 +3,7 @@ import { withVisibleControls } from '../lib/bidi.js';
 import { directory } from '../people/directory.js';
 import { make, perFrame, setText } from '../lib/dom.js';
 import { speakerText } from '../people/names.js';
+import { afterChange } from '../store/effects.js';
 
 /** @typedef {import('./transcript.js').View['reactions']} Reactions */
 
@@ -21,7 +22,7 @@ function label(button) {
   button.setAttribute('title', listed);
 }
 
-directory.onChange(perFrame(() => document.querySelectorAll('button.reaction').forEach(label)));
+afterChange(() => directory.version, perFrame(() => document.querySelectorAll('button.reaction').forEach(label)));
 
 /** @param {string} text */
 const makeButton = (text) => make('button', { type: 'button', class: 'reaction', 'data-reaction': text },

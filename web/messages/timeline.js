@@ -20,6 +20,8 @@ import { TimelineBar } from './timeline_bar.js';
 import { Transcript } from './transcript.js';
 import { placeFocus } from '../lib/typing_focus.js';
 import { threadCovers } from '../lib/panel.js';
+import { watch } from '../store/effects.js';
+import { place as open, tab } from '../store/state.js';
 
 const PAGE = 50;
 const STEP = 20; // messages read at once while one scrolls: they are laid out in one frame
@@ -57,8 +59,6 @@ export class Timeline extends EventTarget {
   #marks;
   #visibleFrom;
   #channelOf;
-  #inboxChanges;
-  #marksState = ''; // for which the threads were last counted
   #region = byId('timeline');
   #list = byId('messages');
   #edge = byId('timeline-edge');
@@ -68,11 +68,9 @@ export class Timeline extends EventTarget {
   #notice = new TimelineBar('timeline-notice', this.#region, { Close: () => this.#notice.show('') });
   #unreadBar = new TimelineBar('unread-bar', this.#region, { 'Go to the first': () => this.toUnread(), 'Mark as read': () => this.#readAll() });
   #moves = 0; // counts the windows: responses for an earlier one are discarded
-  #channelId = null;
   #subscription = null;
   #transcript = null;
   #reading = null;
-  #isMissing = false; // the channel does not exist
   #items = []; // the rows that are shown
   #range = { first: 1, last: 0 }; // the sequences of the window, with those that are not shown
   #marked = 0; // the message that a link has led to
@@ -95,8 +93,8 @@ export class Timeline extends EventTarget {
   #saveTimer = null;
 
   // allows(right): whether the user has it in the open channel. visibleFrom(): the first sequence that they
-  // may read there. inboxChanges(): grows when the inbox has changed.
-  constructor({ client, memory, person, people, marks, allows, visibleFrom, channelOf, inboxChanges, firstChannelId, onRead, onMarked, onDelivered, onEnded, onMoved }) {
+  // may read there.
+  constructor({ client, memory, person, people, marks, allows, visibleFrom, channelOf, firstChannelId, onRead, onMarked, onDelivered, onEnded, onMoved }) {
     super();
     this.#onMoved = onMoved;
     this.#firstChannelId = firstChannelId;
@@ -104,7 +102,6 @@ export class Timeline extends EventTarget {
     this.#marks = marks;
     this.#visibleFrom = visibleFrom;
     this.#channelOf = channelOf;
-    this.#inboxChanges = inboxChanges;
     this.#person = person;
     this.#people = people;
     this.#client = client;
@@ -127,7 +124,12 @@ export class Timeline extends EventTarget {
     document.addEventListener('visibilitychange', settle);
     onReturn(settle);
     window.addEventListener('pagehide', () => this.#savePlace());
+    window.addEventListener('storage', settle); // another tab may have read further
+    watch(() => [channelOf(open.channelId), tab.polls], settle);
+    watch(() => [channelOf(open.channelId)?.marks?.read, tab.inboxChanges], perFrame(() => this.#followMarks()));
   }
+
+  get #channelId() { return /** @type {any} */ (open.channelId); }
 
   get isCovered() { return byId('conversation').inert; }
 
@@ -135,7 +137,7 @@ export class Timeline extends EventTarget {
 
   get latest() { return this.#latest; }
 
-  get isMissing() { return this.#isMissing; }
+  get isMissing() { return open.isMissing; }
 
   // Whether the `messages` event reports everything after `latest`.
   get isLive() { return this.#hasBegun; }
@@ -149,7 +151,7 @@ export class Timeline extends EventTarget {
   // `sequence`: of the message to begin with, as a link names it.
   open(channelId, sequence = 0) {
     this.close();
-    this.#channelId = channelId;
+    open.channelId = channelId;
     this.#linked = sequence;
     this.#edge.textContent = 'Loading…';
     this.#region.setAttribute('aria-busy', 'true');
@@ -188,7 +190,7 @@ export class Timeline extends EventTarget {
         const isDenied = !isMissing && error.code === Status.PERMISSION_DENIED;
         const linked = this.#linked;
         if (isMissing || isDenied) this.#empty(channelId);
-        this.#isMissing = isDenied ? isPrivateId(channelId) : isMissing; // a holder of `manage` may be no member
+        open.isMissing = isDenied ? isPrivateId(channelId) : isMissing; // a holder of `manage` may be no member
         this.#fail('newer', error, () => this.open(channelId, linked), isMissing ? ABSENCES[reason] : isDenied ? NO_PERMISSION : '');
         this.#onEnded(isMissing || isDenied);
       },
@@ -202,8 +204,8 @@ export class Timeline extends EventTarget {
     this.#subscription = null;
     this.#transcript = null;
     this.#reading = null;
-    this.#channelId = null;
-    this.#isMissing = false;
+    open.channelId = null;
+    open.isMissing = false;
     this.#latest = 0;
     this.#marked = 0;
     this.#keptDivider = 0;
@@ -227,14 +229,14 @@ export class Timeline extends EventTarget {
     const channelId = this.#channelId;
     if (channelId === null || !isLost(channelId)) return;
     this.#empty(channelId);
-    this.#isMissing = true;
+    open.isMissing = true;
     this.#again = () => this.open(channelId);
     this.#edge.textContent = 'You are not a member of this conversation, or it was deleted.';
   }
 
   #empty(channelId) {
     this.close();
-    this.#channelId = channelId;
+    open.channelId = channelId;
     this.#announcer.replaceChildren();
   }
 
@@ -614,7 +616,6 @@ export class Timeline extends EventTarget {
   // Draws the edits, deletions and reactions since the last frame, and removes what the channel no longer has.
   #update() {
     this.#transcript.trimTo(this.#channelOf(this.#channelId)?.firstSequence ?? 1); // by retention or a purge
-    this.#followMarks();
     const changed = this.#transcript.takeChanged();
     if (changed.size === 0 && this.#range.first >= this.firstKept) return;
     this.keepingPlace(() => {
@@ -626,10 +627,7 @@ export class Timeline extends EventTarget {
 
   // Replies are also read in the channel, from the inbox, and on other devices.
   #followMarks() {
-    const state = `${this.#channelOf(this.#channelId)?.marks?.read} ${this.#inboxChanges()}`;
-    if (state === this.#marksState) return;
-    this.#marksState = state;
-    this.#transcript.refreshUnread();
+    this.#transcript?.refreshUnread();
     this.dispatchEvent(new Event('marks'));
   }
 

@@ -3,6 +3,8 @@
 import { withoutControls } from '../lib/bidi.js';
 import { make, setText } from '../lib/dom.js';
 import { memory } from '../lib/memory.js';
+import { watch } from '../store/effects.js';
+import { session } from '../store/state.js';
 
 /** @typedef {{name: string, logoUrl: string}} Identity */
 
@@ -10,10 +12,11 @@ const PRODUCT = 'raftogram';
 const ROOT = new URL('../', import.meta.url);
 const LOAD_MS = 5000;
 
-class Organization extends EventTarget {
-  /** @type {Identity} the event `change` follows each change */
-  #current = { name: '', logoUrl: '', ...memory.organization };
+class Organization {
   #productLogo = document.querySelector('link[rel=icon]')?.getAttribute('href') ?? '';
+
+  /** @returns {Identity} */
+  get #current() { return session.organization ?? { name: '', logoUrl: '', ...memory.organization }; }
 
   get name() { return withoutControls(this.#current.name).trim() || PRODUCT; }
 
@@ -21,7 +24,7 @@ class Organization extends EventTarget {
   start(client) {
     client.on('hello', () => this.load(client));
     document.addEventListener('visibilitychange', () => { if (!document.hidden && client.state === 'open') this.load(client); });
-    this.#render();
+    watch(() => this.#current, () => this.#render());
   }
 
   /**
@@ -38,11 +41,8 @@ class Organization extends EventTarget {
 
   /** @param {Identity} identity */
   learn({ name, logoUrl }) {
-    if (name === this.#current.name && logoUrl === this.#current.logoUrl) return;
-    this.#current = { name, logoUrl };
+    session.organization = { name, logoUrl };
     memory.organization = name || logoUrl ? this.#current : undefined;
-    this.#render();
-    this.dispatchEvent(new Event('change'));
   }
 
   /** The name, in an element that follows it. */

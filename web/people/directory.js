@@ -2,11 +2,13 @@
 // Without accounts, or for an id that has none, a person's name is the id. names.js renders what is here.
 import { withoutControls } from '../lib/bidi.js';
 import { isMisleading, skeletons } from '../lib/lookalike.js';
+import { afterChange, batch } from '../store/effects.js';
+import { session, slices, tab } from '../store/state.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').User} User */
 /**
- * @typedef {object} Entry
+ * @typedef {object} Entry An index of the store's `users`, with the state of their loading.
  * @property {User | null} user null while it loads, or if the id has no account
  * @property {string} name
  * @property {string[]} skeletons of the name and the id; empty for an id that may be nobody's
@@ -36,6 +38,9 @@ const isDeceptive = (name) => isMisleading(name) || /["“”]/.test(name.normal
 const printable = (name) => withoutControls(name).replace(/(\p{M}{4})\p{M}+/gu, '$1')
   .replace(/[\s\u115f\u1160\u2800\u3164\uffa0]+/gu, ' ').trim();
 
+/** @param {Entry} entry */
+const isRestored = ({ user, askedAtMs }) => user !== null && askedAtMs === -Infinity;
+
 class Directory {
   /** @type {Client | null} */
   #client = null;
@@ -47,12 +52,15 @@ class Directory {
   #due = new Set();
   /** @type {Promise<void> | null} */
   #loading = null;
-  /** @type {Set<() => void>} */
-  #listeners = new Set();
-  /** @type {Set<string>} for a guest, whom GetUsers does not tell who is a bot */
-  #appIds = new Set();
-  #isGuest = false;
-  ownUserId = '';
+
+  constructor() { slices.users.observe((userId, user) => this.#stored(userId, user)); }
+
+  get ownUserId() { return session.identity?.subject ?? ''; }
+
+  get #isGuest() { return session.identity?.isGuest === true; }
+
+  /** Changes with any account or appearance. */
+  get version() { return `${slices.users.version} ${session.appIds}`; }
 
   get client() { return this.#client; }
 
@@ -62,36 +70,25 @@ class Directory {
     const poll = () => { if (!document.hidden) this.#pollRecent(); };
     client.on('hello', () => this.#pollRecent());
     client.on('received', ({ channelId, result }) => { if (this.#isGuest) this.#noteAuthors(result, channelId); });
-    client.on('identity', ({ subject, isGuest = false }) => {
-      this.#isGuest = isGuest;
-      if (subject === this.ownUserId) this.refresh(subject, 0); // the user may have become a guest, or a member
-      this.ownUserId = subject;
-    });
+    client.on('identity', ({ subject }) => this.refresh(subject, 0)); // the user may have become a guest, or a member
+    afterChange(() => tab.imports, poll);
     document.addEventListener('visibilitychange', poll);
     setInterval(poll, POLL_MS);
   }
 
   /**
-   * @param {() => void} listener called after a change of any account or appearance
-   * @returns {() => void} removes it
-   */
-  onChange(listener) {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
-  }
-
-  /**
-   * How to show a person now. An unknown one is loaded, and the listeners are called then.
+   * How to show a person now. An unknown one is loaded.
    * @param {string} userId
    * @returns {Appearance}
    */
   appearance(userId) {
     const entry = this.#use(userId);
     const { user, name } = entry;
+    slices.users.version.valueOf(); // any account may be a namesake
     const showsId = user === null ? withoutControls(userId) !== userId : this.#needsId(user, entry);
     const lacksAccount = this.lacksAccount(userId) && userId !== this.ownUserId;
     const state = user?.isErased ? 'Erased' : user?.isDisabled ? 'Disabled' : '';
-    return { name, showsId, isBot: user?.isBot || this.#appIds.has(userId), isGuest: user?.isGuest ?? false, state, lacksAccount };
+    return { name, showsId, isBot: user?.isBot || session.appIds.includes(userId), isGuest: user?.isGuest ?? false, state, lacksAccount };
   }
 
   /**
@@ -120,7 +117,7 @@ class Directory {
   }
 
   /** @param {string} userId */
-  account(userId) { return this.#entries.get(userId)?.user ?? null; }
+  account(userId) { return slices.users.get(userId) ?? null; }
 
   /** The accounts that this tab has loaded. */
   get accounts() { return [...this.#entries.values()].flatMap(({ user }) => user ?? []); }
@@ -130,9 +127,8 @@ class Directory {
    * @param {string} userId
    */
   lacksAccount(userId) {
-    if (userId && this.#client?.hello?.hasAccounts && !ACCOUNT_ID.test(userId)) return true;
-    const entry = this.#entries.get(userId);
-    return entry?.user === null && entry.skeletons.length > 0;
+    if (userId && (session.hello ?? this.#client?.hello)?.hasAccounts && !ACCOUNT_ID.test(userId)) return true;
+    return slices.users.get(userId) === null;
   }
 
   /**
@@ -176,18 +172,19 @@ class Directory {
 
   /** @param {User[]} users from any response */
   learn(users) {
-    let isChanged = false;
-    for (const user of users) {
-      const entry = this.#entries.get(user.userId) ?? this.#add(user.userId);
-      entry.askedAtMs = performance.now();
-      if (JSON.stringify(entry.user) === JSON.stringify(user)) continue;
-      isChanged = true;
-      entry.user = user;
-      entry.name = printable(user.displayName) || printable(user.userId);
-      entry.isDeceptive = isDeceptive(entry.name);
-      this.#index(user.userId, entry, [...skeletons(entry.name), ...skeletons(user.userId)]);
-    }
-    if (isChanged) this.#notify();
+    batch(() => users.forEach((user) => {
+      (this.#entries.get(user.userId) ?? this.#add(user.userId)).askedAtMs = performance.now();
+      slices.users.set(user.userId, user);
+    }));
+  }
+
+  /** @type {(userId: string, user: User | null | undefined) => void} */
+  #stored(userId, user) {
+    const entry = this.#entries.get(userId) ?? this.#add(userId);
+    entry.user = user ?? null;
+    entry.name = printable(user?.displayName ?? '') || printable(userId);
+    entry.isDeceptive = Boolean(user) && isDeceptive(entry.name);
+    this.#index(userId, entry, user === undefined ? [] : [...skeletons(entry.name), ...skeletons(userId)]);
   }
 
   /**
@@ -204,12 +201,10 @@ class Directory {
     }
     for (const userId of isFromHook ? [] : [authorId, senderId].filter(Boolean)) {
       const entry = this.#entries.get(userId) ?? this.#add(userId);
-      if (entry.isShown && !entry.user && entry.wrote?.channelId !== channelId) this.#request(userId);
+      if (entry.isShown && (!entry.user || isRestored(entry)) && entry.wrote?.channelId !== channelId) this.#request(userId);
       entry.wrote = { channelId, sequence };
     }
   }
-
-  #notify() { for (const listener of this.#listeners) listener(); }
 
   /** @param {string} userId */
   #use(userId) {
@@ -225,8 +220,8 @@ class Directory {
   /** @param {string} userId */
   #add(userId) {
     if (this.#entries.size >= ENTRIES_MAX) {
-      const [[oldestId, oldest]] = this.#entries;
-      this.#index(oldestId, oldest, []);
+      const [[oldestId]] = this.#entries;
+      slices.users.delete(oldestId);
       this.#entries.delete(oldestId);
       this.#due.delete(oldestId);
     }
@@ -250,10 +245,14 @@ class Directory {
     for (const skeleton of next) this.#owners.set(skeleton, (this.#owners.get(skeleton) ?? new Set()).add(userId));
   }
 
-  // The most recently shown people, and as many others as fit.
+  // The most recently shown people, as many others as fit, and all that no node has confirmed yet.
   #pollRecent() {
     const entries = [...this.#entries].sort(([, a], [, b]) => Number(a.isShown) - Number(b.isShown));
     for (const [userId] of entries.slice(-BATCH_MAX)) this.#request(userId);
+    for (const [userId] of entries.filter(([, entry]) => isRestored(entry))) {
+      if (session.hello?.hasAccounts) this.#request(userId);
+      else slices.users.delete(userId);
+    }
   }
 
   /** @param {string} userId */
@@ -277,7 +276,7 @@ class Directory {
       } catch {
         break; // the next poll or connection asks again
       }
-      this.#loaded(userIds);
+      batch(() => this.#loaded(userIds));
       if (this.#due.size > 0) await new Promise((done) => { setTimeout(done, BATCH_PAUSE_MS); });
     }
     this.#loading = null;
@@ -306,24 +305,21 @@ class Directory {
   async #loadApps(client) {
     const listed = await client.call('ListCommands', { withApps: true }, { retry: true }).catch(() => null);
     if (!listed) return; // the next new name asks again
-    this.#appIds = new Set(listed.apps?.botIds);
-    this.#notify();
+    session.appIds = listed.apps?.botIds ?? [];
   }
 
   // An author without an account, such as the subject of a JWT, can be imitated too.
   /** @param {string[]} userIds */
   #loaded(userIds) {
-    let isChanged = false;
     for (const userId of userIds) {
       const entry = this.#entries.get(userId);
       if (!entry) continue;
+      if (isRestored(entry)) slices.users.delete(userId);
       entry.askedAtMs = performance.now();
       if (entry.user || !entry.isShown || entry.skeletons.length > 0) continue;
       if (this.#isGuest && (!entry.wrote || this.#due.has(userId))) continue; // the account may only be hidden
-      this.#index(userId, entry, skeletons(userId));
-      isChanged = true;
+      slices.users.set(userId, null);
     }
-    if (isChanged) this.#notify();
   }
 }
 

@@ -7,6 +7,7 @@ import { TINTS, initials, tintOf } from '../lib/format.js';
 import { isMisleading, skeletons } from '../lib/lookalike.js';
 import { onDemand } from '../lib/on_demand.js';
 import { HOOK_MARK, authorOf } from '../lib/story.js';
+import { afterChange } from '../store/effects.js';
 
 const withAvatars = onDemand(() => import('./avatars.js'), { sheet: new URL('./people.css', import.meta.url), isOptional: true });
 let isDecorating = false; // from the first avatar that may need more than initials
@@ -151,7 +152,7 @@ export function avatar(userId, element = make('span', { 'aria-hidden': 'true' })
   return element;
 }
 
-directory.onChange(perFrame(() => {
+afterChange(() => directory.version, perFrame(() => {
   for (const element of document.querySelectorAll('[data-user], [data-avatar]')) {
     if (element instanceof HTMLElement) ('user' in element.dataset ? fillName : fillAvatar)(element);
   }

@@ -7,6 +7,8 @@ import { nameText } from './names.js';
 import { onDemand } from '../lib/on_demand.js';
 import { references } from '../references.js';
 import { isShortcutAllowed } from '../lib/typing_focus.js';
+import { afterChange, watch } from '../store/effects.js';
+import { place } from '../store/state.js';
 
 const withCards = onDemand(() => import('./person_card.js'), { sheet: new URL('./people.css', import.meta.url) });
 const withNote = onDemand(() => import('./person_card.js'), { sheet: new URL('./people.css', import.meta.url), isOptional: true });
@@ -19,16 +21,13 @@ export class People {
   #client;
   #person;
   #channelId = null;
-  #present = new Set();
-  #count = 0;
   #typing = new Map(); // name -> timer
   #toldAt = -Infinity;
   #actions;
   #others = []; // in the open direct message
 
   // onMention(name), onDirect(name): the user wants to write to somebody, here or in private, if mayDirect().
-  // onPresence(): `present` has changed.
-  constructor({ client, person, ...actions }) {
+  constructor({ client, person, openChannel, ...actions }) {
     this.#client = client;
     this.#person = person;
     this.#actions = actions;
@@ -44,31 +43,22 @@ export class People {
       event.preventDefault();
       this.open(author.dataset.avatar);
     });
-    directory.onChange(() => {
+    afterChange(() => directory.version, () => {
       this.#renderTyping();
       this.#renderNote();
     });
+    watch(() => (openChannel()?.isDirect ? openChannel().memberIds.filter((name) => name !== person.name) : []), (others) => this.#showOthers(others));
   }
 
   show(channelId) {
     this.#channelId = channelId;
-    this.#present.clear();
-    this.#count = 0;
+    place.present = { userIds: new Set(), count: 0 };
     this.#toldAt = -Infinity;
     for (const name of [...this.#typing.keys()]) this.#stopped(name);
-    this.#actions.onPresence();
-  }
-
-  // Takes every name out of the document.
-  clear() {
-    this.show(null);
-    this.showOthers();
   }
 
   // Says above the message box if somebody in this direct message is disabled, or has a status.
-  showOthers(channel) {
-    const others = channel?.isDirect ? channel.memberIds.filter((name) => name !== this.#person.name) : [];
-    if (others.join() === this.#others.join()) return;
+  #showOthers(others) {
     this.#others = others;
     for (const name of others) directory.refresh(name);
     byId('direct-note').replaceChildren();
@@ -78,15 +68,14 @@ export class People {
   #renderNote() { if (this.#others.length > 0) withNote(({ fillDirectNote }) => fillDirectNote(byId('direct-note'), this.#others)); }
 
   changed({ joined, left, count, isFirst }) {
-    if (isFirst) this.#present.clear();
-    for (const name of left) this.#present.delete(name);
+    const userIds = new Set(isFirst ? [] : place.present.userIds);
+    for (const name of left) userIds.delete(name);
     for (const name of joined) {
-      this.#present.add(name);
+      userIds.add(name);
       references.learnName(name);
       directory.refresh(name);
     }
-    this.#count = count;
-    this.#actions.onPresence();
+    place.present = { userIds, count };
   }
 
   signalled({ userId, kind }) {
@@ -104,7 +93,7 @@ export class People {
     const isMe = name === this.#person.name;
     withCards(({ openCard }) => openCard(name, {
       isMe,
-      isHere: () => this.#present.has(name) || (this.#count > this.#present.size ? null : false), // a large channel names only some
+      isHere: () => place.present.userIds.has(name) || (place.present.count > place.present.userIds.size ? null : false), // a large channel names only some
       onMention: !isMe && this.#channelId !== null && (() => onMention(name)),
       onDirect: mayDirect() && (() => onDirect(name)),
     }));
@@ -150,7 +139,4 @@ export class People {
       : names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
     setText(byId('typing'), names.length === 0 ? '' : `${named} ${names.length === 1 ? 'is' : 'are'} typing`);
   }
-
-  // A large channel names only some of those whom it counts.
-  get present() { return { userIds: this.#present, count: this.#count }; }
 }

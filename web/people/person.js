@@ -4,43 +4,41 @@ import { directory } from './directory.js';
 import { byId, setText } from '../lib/dom.js';
 import { acquit, isFilled } from '../lib/fields.js';
 import { avatar } from './names.js';
+import { follow } from '../store/effects.js';
+import { tab } from '../store/state.js';
 
 export class Person {
   #memory;
-  #name = '';
-  #isShown = false;
   #then = null; // called once there is a name
-  #onChange;
   #showLogin;
 
   // showLogin() shows who the cluster says that the user is, and returns false if it does not ask.
-  constructor({ memory, onChange, showLogin }) {
+  constructor({ memory, showLogin }) {
     this.#showLogin = showLogin;
-    this.#onChange = onChange;
     this.#memory = memory;
     byId('name-button').addEventListener('click', () => this.ask());
     byId('name-form').addEventListener('submit', (event) => this.#submitted(event));
     byId('name-dialog').addEventListener('close', () => {
       const then = this.#then;
       this.#then = null;
-      if (this.#name) then?.();
+      if (tab.name) then?.();
     });
-    for (const event of ['storage', 'pageshow', 'focus']) window.addEventListener(event, () => this.#show());
-    directory.onChange(() => this.#show());
-    this.#show();
+    for (const event of ['storage', 'pageshow', 'focus']) window.addEventListener(event, () => this.refresh());
+    this.refresh();
+    follow(() => this.#draw());
   }
 
   // The one that messages are sent under. An account has a display name besides.
-  get name() { return this.#name; }
+  get name() { return tab.name; }
 
   // Where the cluster knows the user, messages are under that name and no other.
-  loginChanged() { this.#show(); }
+  refresh() { tab.name = this.#memory.subject || this.#memory.name; }
 
   ask(then = null) {
     if (this.#showLogin()) return;
     this.#then = then;
     acquit(byId('name-form'));
-    byId('name-text').value = this.#name;
+    byId('name-text').value = tab.name;
     byId('name-dialog').showModal();
     byId('name-text').select();
   }
@@ -52,14 +50,11 @@ export class Person {
       return;
     }
     this.#memory.name = byId('name-text').value.trim();
-    this.#show();
+    this.refresh();
   }
 
-  #show() {
-    const name = this.#memory.subject || this.#memory.name;
-    if (name !== this.#name && this.#isShown) queueMicrotask(this.#onChange);
-    this.#isShown = true;
-    this.#name = name;
+  #draw() {
+    const { name } = tab;
     setText(byId('my-name'), directory.appearance(name).name || 'Choose a name');
     avatar(name || '?', byId('my-avatar'));
     setText(byId('name-button-text'), this.#memory.subject ? 'Profile and account' : name ? 'Change your name' : 'Choose a name');

@@ -7,6 +7,7 @@ import { button } from '../lib/forms.js';
 import { avatar, nameElement } from './names.js';
 import { askOnline, isOnline } from './online.js';
 import { statusOf, untilText } from './status.js';
+import { afterChange } from '../store/effects.js';
 
 /** @typedef {(() => void) | false} Action false if it is not offered */
 
@@ -84,7 +85,7 @@ export function openCard(userId, { isMe, isHere, onMention, onDirect }) {
     redraw();
   };
   const timer = setInterval(poll, POLL_MS);
-  const stopListening = directory.onChange(render);
+  const stopListening = afterChange(() => directory.version, render);
   dialog.addEventListener('close', () => {
     clearInterval(timer);
     stopListening();

@@ -53,7 +53,6 @@ export class Push {
   #wanted = ''; // what the subscription was last brought in step with
   #endpoint = '';
   #hasFailed = false;
-  #counts = '';
   #tests = 0; // only the last one reports
 
   /** @param {import('../raftogram.js').Client} client */
@@ -97,12 +96,9 @@ export class Push {
   /**
    * Shows the inbox's count on the app's icon, and closes the pushed notifications of what has been read since, and
    * those of channels in which deletions have left nothing unread.
-   * @param {{inbox: {unread: number}, totals: {unread: number}, get: (channelId: string) => {marks?: {read: number, last: number, unread: number} | null} | undefined}} channels
+   * @param {{inbox: {unread: number}, get: (channelId: string) => {marks?: {read: number, last: number, unread: number} | null} | undefined}} channels
    */
   async review(channels) {
-    const counts = `${channels.inbox.unread} ${channels.totals.unread}`;
-    if (counts === this.#counts) return;
-    this.#counts = counts;
     showBadge(channels.inbox.unread);
     if (!memory.pushUserId) return;
     for (const notice of await (await ownRegistration())?.getNotifications?.() ?? []) {

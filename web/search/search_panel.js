@@ -7,6 +7,7 @@ import { phrasesOf } from './search_marks.js';
 import { parseQuery, QueryError, timeBounds } from './search_query.js';
 import { SearchResults } from './search_results.js';
 import { wellFormed } from '../lib/text.js';
+import { afterChange } from '../store/effects.js';
 
 const QUERY_BYTES_MAX = 1024;
 const TIPS = [
@@ -54,9 +55,8 @@ export class SearchPanel {
     this.#fold.addEventListener('click', () => this.#showFilters(this.#form.hidden));
     this.#form.addEventListener('change', () => this.#search());
     this.#body.addEventListener('keydown', (/** @type {KeyboardEvent} */ event) => this.#keyed(event));
+    afterChange(() => parts.channels.statesVersion, () => { if (this.#panel.isOpen) this.#results?.recheckSoon(); });
   }
-
-  channelsChanged() { if (this.#panel.isOpen) this.#results?.recheckSoon(); }
 
   /** @param {(channelId: string) => boolean} isLost */
   forget(isLost) {

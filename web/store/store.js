@@ -1,84 +1,114 @@
 // Observable data in named slices. Entries are plain, structured-cloneable values: replace them, never mutate them.
-import { batch, signal, untracked } from '../vendor/signals/signals.js';
+import { batch, isEqual, signal, untracked } from './effects.js';
 
-/** @typedef {(slice: string, key: string, value: any) => void} Observer `value` is undefined after a deletion. */
+/** @typedef {{name: string, isPersisted: boolean}} Row */
+/** @typedef {Record<string, Map<string, any>>} Snapshot */
 
-/** A map whose readers depend only on the entries that they read. */
-class Slice {
+/**
+ * A map. Reading an entry depends on that entry, or on the keys while it is missing. Iterating depends on all of them.
+ * @template Value
+ */
+export class Slice {
+  /** @type {Map<string, Value>} */
+  #values = new Map();
   #cells = new Map();
+  #writes = 0;
+  #version = signal(0);
   #keysVersion = signal(0);
-  #report;
+  #observers = new Set();
 
-  /** @param {(key: string, value: any) => void} report */
-  constructor(report) { this.#report = report; }
+  /** @returns {number} Grows with every change. */
+  get version() { return this.#version.value; }
 
-  /** @param {string} key A reader of a missing entry depends on the set of keys. */
-  get(key) { return (this.#cells.get(key) ?? this.#trackedCells().get(key))?.value; }
+  get size() { return this.#read(this.#keysVersion).size; }
 
-  /** @returns {string[]} */
-  keys() { return [...this.#trackedCells().keys()]; }
+  get(/** @type {string} */ key) { return this.#read(this.#cells.get(key) ?? this.#keysVersion).get(key); }
+
+  has(/** @type {string} */ key) { return this.#read(this.#keysVersion).has(key); }
+
+  keys() { return [...this.#read(this.#keysVersion).keys()]; }
+
+  values() { return [...this.#read(this.#version).values()]; }
+
+  [Symbol.iterator]() { return this.#read(this.#version).entries(); }
 
   /**
    * @param {string} key
-   * @param {any} value undefined deletes the entry
+   * @param {Value | undefined} value An equal one changes nothing, and undefined deletes the entry.
    */
   set(key, value) {
+    if (isEqual(this.#values.get(key), value)) return;
     const cell = this.#cells.get(key);
-    if (cell?.peek() === value) return;
+    if (value === undefined) for (const map of [this.#values, this.#cells]) map.delete(key);
+    else this.#values.set(key, value);
+    this.#writes += 1;
     batch(() => {
-      if (cell) cell.value = value;
-      else this.#cells.set(key, signal(value));
-      if (value === undefined) this.#cells.delete(key);
-      if (!cell || value === undefined) this.#keysVersion.value = this.#keysVersion.peek() + 1;
-      untracked(() => this.#report(key, value));
+      if (cell) cell.value = this.#writes;
+      else this.#cells.set(key, signal(0));
+      if (!cell || value === undefined) this.#keysVersion.value = this.#writes;
+      this.#version.value = this.#writes;
+      for (const observer of this.#observers) untracked(() => observer(key, value));
     });
   }
 
-  /** @param {Map<string, any>} entries A complete response: other entries are deleted. */
-  replace(entries) {
+  delete(/** @type {string} */ key) { this.set(key, undefined); }
+
+  /**
+   * @param {Iterable<[string, Value]>} entries A complete response: other entries are deleted.
+   * @param {(key: string) => boolean} isCovered if it is complete only for some keys
+   */
+  replace(entries, isCovered = () => true) {
+    const next = new Map(entries);
     batch(() => {
-      for (const key of new Set([...this.#cells.keys(), ...entries.keys()])) this.set(key, entries.get(key));
+      for (const key of this.#values.keys()) if (!next.has(key) && isCovered(key)) this.delete(key);
+      for (const [key, value] of next) this.set(key, value);
     });
   }
 
-  #trackedCells() {
-    this.#keysVersion.valueOf(); // subscribes the running effect
-    return this.#cells;
-  }
-}
-
-export class Store {
-  /** @type {Record<string, Slice>} */
-  slices = {};
-  #persisted;
-  #observers = new Set();
-
-  /** @param {{name: string, isPersisted: boolean}[]} rows */
-  constructor(rows) {
-    this.#persisted = rows.filter((row) => row.isPersisted).map((row) => row.name);
-    for (const { name, isPersisted } of rows) {
-      this.slices[name] = new Slice((key, value) => {
-        if (isPersisted) for (const observer of this.#observers) observer(name, key, value);
-      });
-    }
-  }
-
-  /** @param {Observer} observer Called for each change of a persisted entry, until the result is called. */
+  /** @param {(key: string, value: Value | undefined) => void} observer Called within each change, until the result is called. */
   observe(observer) {
     this.#observers.add(observer);
     return () => this.#observers.delete(observer);
   }
 
-  /** @returns {Record<string, Map<string, any>>} The persisted slices. */
-  snapshot() {
-    const copy = (/** @type {Slice} */ slice) => new Map(slice.keys().map((key) => [key, slice.get(key)]));
-    return Object.fromEntries(this.#persisted.map((name) => [name, copy(this.slices[name])]));
+  /** @param {object} dependency a signal, to which the running view subscribes */
+  #read(dependency) {
+    dependency.valueOf();
+    return this.#values;
+  }
+}
+
+export class Store {
+  /** @type {[string, Slice<any>][]} */
+  #persisted = [];
+
+  /** @type {(row: Row) => Slice<any>} Adds a slice. */
+  map({ name, isPersisted }) {
+    const slice = new Slice();
+    if (isPersisted) this.#persisted.push([name, slice]);
+    return slice;
   }
 
-  /** @param {Record<string, Map<string, any>>} snapshot Replaces the persisted slices, so call it before any loader. */
-  restore(snapshot) {
-    batch(() => {
-      for (const name of this.#persisted) this.slices[name].replace(snapshot[name] ?? new Map());
-    });
+  /** @type {<Fields extends object>(row: Row, defaults: Fields) => Fields} Adds a slice whose entries are properties. */
+  record(row, defaults) {
+    const slice = this.map(row);
+    const fields = { ...defaults };
+    for (const [key, fallback] of Object.entries(defaults)) {
+      slice.set(key, fallback);
+      Object.defineProperty(fields, key, { get: () => slice.get(key) ?? fallback, set: (value) => { slice.set(key, value); } });
+    }
+    return Object.seal(fields);
   }
+
+  /** @param {(slice: string, key: string, value: any) => void} observer As Slice.observe(), for all persisted slices. */
+  observe(observer) {
+    const stops = this.#persisted.map(([name, slice]) => slice.observe((key, value) => observer(name, key, value)));
+    return () => stops.forEach((stop) => stop());
+  }
+
+  /** @returns {Snapshot} The persisted slices. */
+  snapshot() { return Object.fromEntries(this.#persisted.map(([name, slice]) => [name, new Map(slice)])); }
+
+  /** @param {Snapshot} snapshot Replaces the persisted slices. */
+  restore(snapshot) { batch(() => this.#persisted.forEach(([name, slice]) => slice.replace(snapshot[name] ?? []))); }
 }

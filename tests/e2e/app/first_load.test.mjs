@@ -113,7 +113,7 @@ for (const [kind, options] of [['with', {}], ['without', WITHOUT_WORKER]]) {
 test('an open tab keeps its parts over an upgrade, and offers the new version', async (t) => {
   const [balancer, context] = await Promise.all([startBalancer(t), newContext(t)]);
   const page = await visit(browser, balancer.url, { context, name: 'Ann' });
-  const keep = () => page.evaluate(async () => { // what app.js does after a pause
+  const keep = () => page.evaluate(async () => { // what file_cache.js does after a pause
     (await navigator.serviceWorker.ready).active.postMessage({ namedBy: [document.querySelector('script[type=module]').src] });
   });
   const kept = () => page.evaluate(async () => (await (await caches.open('raftogram')).keys()).map(({ url }) => new URL(url).pathname));

@@ -295,7 +295,7 @@ test('the page starts while a proxy answers for its node with an error', async (
 
 test('while its node is down the page starts, and has the files that it loads on demand', async () => {
   const kept = () => page.evaluate(async () => (await (await caches.open('raftogram')).keys()).map(({ url }) => new URL(url).pathname));
-  await page.evaluate(async () => { // what app.js does after a pause
+  await page.evaluate(async () => { // what file_cache.js does after a pause
     const { active } = await navigator.serviceWorker.ready;
     active.postMessage({ namedBy: [...[...document.querySelectorAll('[data-needed]')].map(({ src, href }) => src ?? href), 'readyz'] });
     await fetch('v1/files/private.js');

@@ -11,6 +11,7 @@ import { hasRow, threads } from '../../../web/lib/story.js';
 import { markedNodes } from '../../../web/markup/markdown.js';
 import { readReplies } from '../../../web/messages/replies.js';
 import { directory } from '../../../web/people/directory.js';
+import { session, tab } from '../../../web/store/state.js';
 import { isAddressed } from '../../../web/references.js';
 
 const mockTime = (t) => t.mock.timers.enable({ apis: ['setTimeout', 'setInterval', 'Date'], now: 1e9 });
@@ -45,13 +46,14 @@ test('the inbox is read again, after a pause, when its count may hide a change',
   const marks = { read: 1, last: 5, unread: 4, mentions: 0 };
   const ordinary = { last: 6, unread: 5 };
   for (const [unread, change, pauseMs] of [[100, ordinary, 2000], [1, { last: 6 }, 2000], [1, { read: 5, unread: 0 }, 2000], [1, ordinary, 60000]]) {
-    const onChange = t.mock.fn();
-    const inbox = new InboxCount(onChange);
+    session.inboxUnread = 0;
+    tab.inboxChanges = 0;
+    const inbox = new InboxCount();
     for (let i = 0; i < 3; i += 1) inbox.take(unread, [[marks, { ...marks, ...change }]]);
     t.mock.timers.tick(pauseMs - 1);
     assert.equal(inbox.changes, 1);
     t.mock.timers.tick(1);
-    assert.deepEqual([inbox.changes, onChange.mock.callCount()], [2, 1]);
+    assert.equal(tab.inboxChanges, 2);
   }
 });
 

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { addSection, applied, arrangementOf, deleteSection, fold, group, move, renameSection, star } from '../../../web/channels/arrangement.js';
 import { Arranger } from '../../../web/channels/arranger.js';
 import { RecentDirects } from '../../../web/channels/recent_directs.js';
+import { Slice } from '../../../web/store/store.js';
 
 const always = () => true;
 const CHANNELS = [{ channelId: 'dm', isDirect: true }, ...['a', 'b', 'c'].map((channelId) => ({ channelId, isDirect: false }))];
@@ -47,13 +48,14 @@ test('the limits of preferences are kept, and told', () => {
 function device(stored) {
   const attention = {
     isOn: true,
-    preferences: new Map(stored),
+    preferences: new Slice(),
     async prefer(key, value) {
       if (stored.isDown) throw new Error('down');
       for (const map of [stored, this.preferences]) map.set(key, value);
     },
   };
-  return new Arranger({ call: async () => ({ preferences: [...stored].map(([key, value]) => ({ key, value })) }) }, attention, () => {});
+  attention.preferences.replace(stored);
+  return new Arranger({ call: async () => ({ preferences: [...stored].map(([key, value]) => ({ key, value })) }) }, attention);
 }
 
 test('a device that is behind keeps the changes of another', async () => {

@@ -7,7 +7,7 @@ import { until } from '../../integration/lib/cluster.mjs';
 
 test('"no quorum" lasts until each node has failed once, and no longer', async () => {
   const client = Object.assign(new EventEmitter(), { nodes: ['a', 'b', 'c'], leader: { hasQuorum: false } });
-  const clusterState = new ClusterState({ client, onChange: () => {} });
+  const clusterState = new ClusterState({ client });
   const enter = (...states) => states.map((state) => {
     client.state = state;
     client.emit('state', { state });
@@ -24,7 +24,7 @@ test('"no quorum" lasts until each node has failed once, and no longer', async (
 
 test('waiting for a login is no outage, nor is a rejected token', () => {
   const client = Object.assign(new EventEmitter(), { nodes: ['a'], state: 'login', leader: null });
-  const clusterState = new ClusterState({ client, onChange: () => {} });
+  const clusterState = new ClusterState({ client });
   client.emit('state', { state: 'login', reason: 'TOKEN_INVALID' });
   assert.equal(clusterState.isOutage, false);
   assert.match(clusterState.description.detail, /rejected/);
@@ -34,7 +34,7 @@ test('a slow connection that tries a token is no outage, but a failed one is', (
   const timers = [];
   t.mock.method(globalThis, 'setTimeout', (action) => timers.push(action));
   const client = Object.assign(new EventEmitter(), { nodes: ['a'], leader: null });
-  const clusterState = new ClusterState({ client, onChange: () => {} });
+  const clusterState = new ClusterState({ client });
   const shownAfter = (state) => {
     client.state = state;
     client.emit('state', { state });

@@ -13,9 +13,8 @@ test('messages that mention every group of a cluster cause no further redraw onc
   t.mock.getter(directory, 'client', () => ({ hello: { hasAccounts: true }, call }));
   const draw = () => Promise.all(all.map(({ groupId }) => groups.load(groupId)));
   await draw();
-  let redraws = 0;
-  groups.onChange(() => { redraws += 1; });
+  const { version } = groups;
   await draw();
-  assert.equal(redraws, 0);
+  assert.equal(groups.version, version);
   assert.ok(all.every(({ groupId }) => groups.includes(groupId, 'ann')));
 });

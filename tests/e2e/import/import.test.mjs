@@ -6,7 +6,7 @@ import { ctl } from '../../integration/lib/ctl.mjs';
 import { saveSecret } from '../../integration/lib/logins.mjs';
 import { assertNoComplaints, launch, shot, WITHOUT_WORKER } from '../lib/browser.mjs';
 import { searchMessages } from '../lib/sidebar.mjs';
-import { SETUP_CODE, Team } from '../lib/team.mjs';
+import { SETUP_CODE, Team, join } from '../lib/team.mjs';
 
 const messages = [
   said('bob', 0, `*Release* today, <@${idOf('ann')}>? See <https://example.com/plan?a=1&amp;b=2|the plan>, and run \`make &amp;&amp; ship\``,
@@ -19,18 +19,21 @@ const messages = [
 
 let browser;
 let team;
+let root;
 
-before(async () => { [browser, team] = await Promise.all([launch(), Team.start(1)]); });
+const run = (...args) => ctl([...args, '-addr', team.cluster.nodes[0].grpc, '-timeout', '40s', '-token-file', saveSecret(team.cluster.dir, 'token', root.session.token)]);
+
+before(async () => {
+  [browser, team] = await Promise.all([launch(), Team.start(1)]);
+  root = await team.register(SETUP_CODE, 'root');
+});
 after(async () => {
   await browser?.close();
   await team?.stop();
 });
 
 test('an imported person finds the history as it was, and nothing unread', async () => {
-  const { dir, nodes } = team.cluster;
-  const root = await team.register(SETUP_CODE, 'root');
-  const run = (...args) => ctl([...args, '-addr', nodes[0].grpc, '-timeout', '40s', '-token-file', saveSecret(dir, 'token', root.session.token)]);
-  await run('import', 'slack', writeSlack(dir, { users: ['ann', 'bob'], channels: { alerts: { members: ['ann'] }, general: { members: ['ann', 'bob'], messages } } }));
+  await run('import', 'slack', writeSlack(team.cluster.dir, { users: ['ann', 'bob'], channels: { alerts: { members: ['ann'] }, general: { members: ['ann', 'bob'], messages } } }));
   await run('channel', 'default', 'general');
   const { code } = JSON.parse((await run('invite', '-unclaimed', '-prefix', 'ann', '-o', 'json')).stdout);
   const ann = await team.register(code, 'ann');
@@ -55,5 +58,36 @@ test('an imported person finds the history as it was, and nothing unread', async
   await shot(page, 'imported');
   await searchMessages(page, 'marmalade');
   await see('#search-hits .hit', 'Only after the marmalade test');
+  assertNoComplaints(page);
+});
+
+test('a tab that stays open during an import ends up right, without its polls', async () => {
+  for (const channelId of ['notes', 'plans']) await root.call('CreateChannel', { channelId });
+  await join([root], 'notes', 'plans');
+  await root.send({ channelId: 'notes', authorId: 'cy', text: 'see #archive' });
+  const page = await team.open(browser, root, '#notes', WITHOUT_WORKER);
+  await page.addInitScript(() => { window.setInterval = () => 0; });
+  await page.reload();
+  const see = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
+  const importing = (lists) => run('import', 'slack', writeSlack(team.cluster.dir, { users: ['cy', 'di', 'root'], ...lists }), '-user', 'root=root');
+  await see('#messages .name', 'No account');
+  await importing({
+    channels: { archive: { members: ['cy'] }, ours: { members: ['cy', 'root'], messages: [said('cy', 0, 'old')] } },
+    groups: { secret: { members: ['di', 'root'], messages: [said('di', 0, 'old')] } },
+    dms: { D1: { members: ['di', 'root'], messages: [said('di', 0, 'old')] } },
+  });
+  await see('#messages .name', /^cy Doe$/);
+  await see('#messages a[href="#archive"]');
+  for (const name of ['ours', 'secret', 'di Doe']) await see('#sections .channel:not(.has-unread)', name);
+
+  await page.click('#sections a[href="#plans"]');
+  await page.click('#people-button');
+  await see('#timeline-edge', 'No message yet');
+  const thread = [said('cy', 0, 'The plan', { thread_ts: ts(0), pinned_to: ['CPLANS'] }), said('di', 1, 'Agreed', { thread_ts: ts(0) })];
+  await importing({ channels: { plans: { members: ['cy', 'di', 'root'], messages: thread } } });
+  await see('#messages .message', /The plan.*Pinned.*1 reply/s);
+  await see('#people-count', '3');
+  await see('.members', 'di Doe');
+  assert.equal(await page.title(), '#plans · raftogram');
   assertNoComplaints(page);
 });

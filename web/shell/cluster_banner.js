@@ -1,0 +1,76 @@
+// The sign and the banner for the state of the connection, and what follows when the cluster is another.
+import { make, part, setText } from '../lib/dom.js';
+import { plural } from '../lib/format.js';
+import { memory } from '../lib/memory.js';
+import { follow } from '../store/effects.js';
+import { tab } from '../store/state.js';
+
+const BUTTONS = ['cluster-button', 'cluster-chip'];
+/** @type {Record<string, string>} */
+const BANNERS = {
+  quorum: 'Too few servers are running. What you write is kept, and sent when enough of them are back.',
+  lost: 'The connection is lost. What you write is kept and sent when it is back.',
+};
+
+let isReloading = false;
+
+/** @param {import('../app.js').Parts} parts */
+function showSign({ health, login }) {
+  const known = tab.connection.shown === 'good' ? tab.health : null;
+  const { level, sign, line, detail } = { ...tab.connection, ...(known && health.sign && { level: 'warn', sign: health.sign }) };
+  for (const id of ['cluster-health', 'cluster-meaning']) setText(part(id), known?.text ?? '');
+  for (const id of ['cluster-dot', 'cluster-chip-dot']) part(id).dataset.level = level;
+  for (const id of ['cluster-sign', 'cluster-chip-line']) setText(part(id), sign);
+  setText(part('cluster-line'), line);
+  setText(part('cluster-detail'), detail);
+  for (const id of BUTTONS) part(id).toggleAttribute('disabled', !login.allowsOnCluster('status'));
+}
+
+/** @param {import('../app.js').Parts} parts */
+export function showBanner({ outbox }) {
+  const text = BANNERS[tab.connection.shown];
+  const count = outbox.waitingCount;
+  const waiting = count === 0 ? '' : ` ${plural(count, 'message waits', 'messages wait')}.`;
+  part('banner').hidden = !text || tab.isLocked;
+  setText(part('banner-text'), part('banner').hidden ? '' : text + waiting);
+  part('banner-button').hidden = tab.connection.shown !== 'lost';
+}
+
+// Shows where the messages are that the other cluster never received: the list may lack those channels.
+/** @param {import('../app.js').Parts} parts */
+export function showClusterNews({ outbox }) {
+  if (!memory.hasClusterChanged || isReloading) return;
+  memory.hasClusterChanged = false;
+  const links = [...outbox.failed].flatMap(([channelId, count], i) => [
+    i === 0 ? '' : ', ', `${plural(count, 'message')} in `,
+    make('a', { href: `#${encodeURIComponent(channelId)}` }, '#', make('bdi', {}, channelId)),
+  ]);
+  if (links.length === 0) return;
+  part('news-text').replaceChildren(
+    'The chat was restored from a backup, or set up anew. These were not sent: ', ...links, '.');
+  part('news').hidden = false;
+}
+
+/** @param {import('../app.js').Parts} parts */
+export function startClusterBanner(parts) {
+  const { client, outbox, panel } = parts;
+  follow(() => showSign(parts));
+  follow(() => showBanner(parts));
+  client.on('hello', (hello) => {
+    if (hello.clusterId) memory.clusterId = hello.clusterId;
+    memory.nodes = client.isProxied ? [] : client.nodes.map(({ url }) => url);
+  });
+  client.on('clusterChanged', async ({ current }) => {
+    isReloading = true;
+    if (current) memory.clusterId = current; // `hello` comes only after a login
+    memory.forgetPlaces();
+    memory.hasClusterChanged = true;
+    await outbox.failOthers(current);
+    window.location.reload();
+  });
+  part('news-button').addEventListener('click', () => { part('news').hidden = true; });
+  window.addEventListener('online', () => client.wake());
+  document.addEventListener('visibilitychange', () => { if (!document.hidden) client.wake(); });
+  part('banner-button').addEventListener('click', () => client.wake());
+  for (const id of BUTTONS) part(id).addEventListener('click', () => panel.open());
+}

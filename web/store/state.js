@@ -1,0 +1,74 @@
+// The web UI's data, a row for each slice. docs/design/web-store.md says who writes them.
+import { Store } from './store.js';
+
+/** @template Value @typedef {import('./store.js').Slice<Value>} Slice */
+
+export const store = new Store();
+
+/** What the cluster has said about itself and the user. */
+export const session = store.record({ name: 'session', isPersisted: true }, {
+  identity: /** @type {import('../raftogram.js').Events['identity'] | null} */ (null),
+  hello: /** @type {Record<string, unknown> | null} */ (null),
+  organization: /** @type {{name: string, logoUrl: string} | null} */ (null),
+  appIds: /** @type {string[]} */ ([]), // for a guest, whom GetUsers does not tell who is a bot
+  inboxUnread: 0,
+  inboxBesideDirects: 0, // the unread items that no direct conversation counts
+  threadsUnread: 0,
+  hasChannels: false, // the first page of the list has arrived
+  hasWatch: false, // otherwise the list is polled
+  isJoinedOnly: false, // of the list
+});
+
+export const slices = {
+  /** @type {Slice<any>} The sidebar's channels, without what a message changes. */
+  channels: store.map({ name: 'channels', isPersisted: true }),
+  /** @type {Slice<any>} Their sequences, read marks and unread counts. */
+  counts: store.map({ name: 'counts', isPersisted: true }),
+  /** @type {Slice<any>} Both parts of the channels that were only looked up or previewed. */
+  otherChannels: store.map({ name: 'otherChannels', isPersisted: false }),
+  /** @type {Slice<string>} The account's notification levels, by channel. */
+  levels: store.map({ name: 'levels', isPersisted: true }),
+  /** @type {Slice<string>} They include the sidebar's arrangement. */
+  preferences: store.map({ name: 'preferences', isPersisted: true }),
+  /** @type {Slice<import('../raftogram.js').User | null>} null: the id has no account */
+  users: store.map({ name: 'users', isPersisted: true }),
+  /** @type {Slice<import('../groups/known_groups.js').Group>} */
+  groups: store.map({ name: 'groups', isPersisted: true }),
+  /** @type {Slice<number>} Of the values that lib/memory.js keeps in the browser. */
+  revisions: store.map({ name: 'revisions', isPersisted: false }),
+};
+
+/** The open conversation. */
+export const place = store.record({ name: 'place', isPersisted: false }, {
+  address: '',
+  channelId: /** @type {string | null} */ (null),
+  isMissing: false, // it does not exist for the user
+  membership: /** @type {import('../raftogram.js').ChannelMember | null} */ (null),
+  memberChecks: 0, // grows whenever its members may have changed
+  pins: /** @type {Set<number>} */ (new Set()),
+  present: { userIds: /** @type {Set<string>} */ (new Set()), count: 0 }, // a large channel names only some
+});
+
+/** This tab and its connection. */
+export const tab = store.record({ name: 'tab', isPersisted: false }, {
+  name: '', // under which messages are sent
+  isLocked: false, // the chat is off the screen until a node accepts a login
+  isIdentified: false, // a node has confirmed `session.identity`
+  confirmations: 0, // how often
+  isSwept: false, // every page of the channel list has arrived
+  isListed: false, // the same, since the watch last connected
+  hasPreferences: false, // from a node
+  connection: { shown: 'starting', level: 'wait', sign: 'Connecting…', line: 'Connecting…', detail: '' },
+  health: /** @type {import('../cluster/cluster_health.js').Health | null} */ (null),
+  backups: /** @type {import('../backups/backup_health.js').BackupHealth | undefined} */ (undefined),
+  inboxChanges: 0, // grows when the inbox is worth reading again
+  threadChanges: 0, // that the inbox may not know of
+  polls: 0, // grows when channels outside the list may have changed
+  imports: 0, // grows after signs of an import, which also changes what the cluster does not announce
+});
+
+/** @param {import('./store.js').Snapshot} snapshot Returns false if it comes too late, because a node has responded. */
+export function restore(snapshot) {
+  if (!tab.isIdentified) store.restore(snapshot);
+  return !tab.isIdentified;
+}
