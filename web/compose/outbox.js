@@ -178,6 +178,7 @@ export class Outbox {
       text,
       // Only rows of 0.2.0 have `files` instead, which are uploaded: [{fileId, name, contentType, size}].
       uploads: files.length > 0 ? files.map(({ record }) => ({ ...record })) : undefined,
+      followsFiles: !kind && this.#unsent.some((other) => other.channelId === channelId && (other.uploads || other.followsFiles)),
       undoes: same && !same.undoes ? same.clientMessageId : undefined,
       targetSequence, // of the message that it is about; 0: none
       inThread,
@@ -350,7 +351,10 @@ export class Outbox {
 
   #unstore(entry, { keepsFiles = false } = {}) {
     const fileIds = keepsFiles ? [] : uploadIdsOf(entry);
-    this.#store.remove(entry.clientMessageId, fileIds).then(() => this.#keepAgain());
+    this.#store.remove(entry.clientMessageId, fileIds).then(() => {
+      this.files.forget(fileIds); // another tab's update may have crossed the removal
+      this.#keepAgain();
+    });
     this.files.forget(fileIds);
     if (entry.uploads) this.files.changed();
   }

@@ -41,6 +41,9 @@ export class SenderLease {
     this.#timer = null;
   }
 
+  // Starts the wait for a lease that is taken later, so that all those of a dead tab end together.
+  observe(id) { this.#isStale(id, this.#read(id)); }
+
   // Also removes the lease of a tab that has crashed.
   forget(id) {
     this.release(id);

@@ -67,7 +67,9 @@ export class UnsentFiles extends EventTarget {
       onWaiting: () => this.#persist(),
       onChange: () => this.changed(),
     };
-    client.on('state', ({ state }) => { if (state === 'open') for (const upload of this.#all) upload.wake(); });
+    const wake = () => { for (const upload of this.#all) upload.wake(); };
+    client.on('state', ({ state }) => { if (state === 'open') wake(); });
+    window.addEventListener('online', wake); // the WebSocket may have outlived a short tunnel
   }
 
   get #all() { return [...this.#uploads.values()].sort((a, b) => a.record.order - b.record.order); }
@@ -167,7 +169,7 @@ export class UnsentFiles extends EventTarget {
     if (uploads.length === 0) return;
     const ids = uploads.map(({ record }) => record.id);
     for (const upload of uploads) upload.discard();
-    this.#context.store.remove('', ids);
+    this.#context.store.remove('', ids).then(() => this.forget(ids)); // another tab's update may have crossed the removal
     this.forget(ids);
   }
 

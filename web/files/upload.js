@@ -39,6 +39,7 @@ const EXTENSION_BYTES_MAX = 17;
 const FILE_BYTES_MAX = 256 * 1024 * 1024; // no node accepts more
 const UNATTACHED_MS = 60 * 60 * 1000; // after which the nodes drop an upload
 const LEASE_POLL_MS = 500;
+const RESTART_MS = 2000; // for an attempt to show progress after a reconnection
 const PAUSES_MS = [250, 500, 1000, 2000, 5000, 15000];
 // After attempts that sent every byte and got no response. Each may have left a copy, which takes quota for an hour.
 const UNANSWERED_PAUSES_MS = [250, 2000, 15000, 60000, 240000, 900000];
@@ -77,6 +78,7 @@ export class Upload extends EventTarget {
   /** @type {{controller: AbortController, done: Promise<void>} | null} */
   #job = null;
   #isClosed = false;
+  #restarts = 0;
   #wake = () => {};
 
   /**
@@ -87,6 +89,7 @@ export class Upload extends EventTarget {
     super();
     this.record = record;
     this.#context = context;
+    context.lease.observe(record.id);
   }
 
   get isUploading() { return this.#job !== null; }
@@ -215,9 +218,11 @@ export class Upload extends EventTarget {
         continue;
       }
       const { channelId } = this.record;
+      const restarts = this.#restarts;
       const error = await enqueue(channelId, signal, () => this.#attempt(channelId, signal)).catch((problem) => problem);
       if (!error || signal.aborted || channelId !== this.record.channelId) continue;
       if (isRefusal(error)) throw error;
+      if (this.#restarts > restarts) continue;
       const isUnanswered = this.sentBytes === this.record.size && ['CONNECTION_LOST', 'TIMEOUT', ''].includes(error.reason ?? '');
       const [pauses, count] = isUnanswered ? [UNANSWERED_PAUSES_MS, failures.unanswered++] : [PAUSES_MS, failures.all++];
       this.sentBytes = null;
@@ -238,8 +243,11 @@ export class Upload extends EventTarget {
     if (location === 'kept') throw failure('LOCATION_KEPT');
     if (client.state !== 'open') throw Object.assign(failure('NOT_CONNECTED'), { code: Status.UNAVAILABLE });
     const data = await this.data();
+    if (signal.aborted) return;
+    const attempt = this.#watch(signal);
     /** @param {{loaded: number}} progress */
     const onProgress = ({ loaded }) => {
+      attempt.progressed();
       this.sentBytes = loaded;
       if (this.problem) {
         this.problem = null;
@@ -248,10 +256,37 @@ export class Upload extends EventTarget {
       this.dispatchEvent(new Event('change'));
     };
     // The timeout leaves the client no time for repetitions of its own. It does not limit an attempt.
-    const { fileId } = await client.upload({ channelId, name: validName(name), contentType, data }, { signal, onProgress, timeoutMs: 1 });
+    const { fileId } = await client.upload({ channelId, name: validName(name), contentType, data }, { signal: attempt.signal, onProgress, timeoutMs: 1 })
+      .finally(attempt.end);
     const stored = { fileId, channelId, atMs: Date.now() };
     if (this.record.stored || this.#isClosed) this.discard(stored); // another tab took over while this one was suspended
     else await Promise.race([this.update({ stored }), this.#pause(LEASE_POLL_MS)]); // other tabs learn it before the lease is free
+  }
+
+  /**
+   * After a tunnel, an attempt's TCP connection may be dead or wait long to retransmit, so one without progress is aborted.
+   * The delay doubles, because a slow link reports progress rarely and must still finish.
+   * @param {AbortSignal} signal
+   */
+  #watch(signal) {
+    const controller = new AbortController();
+    const abort = () => controller.abort();
+    let timer = 0;
+    const stopListening = this.#context.client.on('state', ({ state }) => {
+      clearTimeout(timer);
+      if (state !== 'open') return;
+      timer = setTimeout(() => {
+        this.#restarts += 1;
+        abort();
+      }, RESTART_MS * 2 ** this.#restarts);
+    });
+    signal.addEventListener('abort', abort);
+    const end = () => {
+      clearTimeout(timer);
+      stopListening();
+      signal.removeEventListener('abort', abort);
+    };
+    return { signal: controller.signal, progressed: () => clearTimeout(timer), end };
   }
 
   /**

@@ -1,0 +1,332 @@
+// A message with files arrives once, whatever happens to the link, the page or the cluster; or its author gets it back.
+// Long: it reloads the page often, and restores a backup. The tests share one phone, and each has its own channel.
+import assert from 'node:assert/strict';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { after, afterEach, before, beforeEach, test } from 'node:test';
+import { runDaemon, until } from '../../integration/lib/cluster.mjs';
+import { ctl } from '../../integration/lib/ctl.mjs';
+import { launch, say, visit, WITHOUT_WORKER } from '../lib/browser.mjs';
+import { RETRY, press, see } from '../lib/office.mjs';
+import { fromAccountMenu } from '../lib/sidebar.mjs';
+import { PASSWORD, SETUP_CODE, Team, join } from '../lib/team.mjs';
+import { Tunnel } from '../lib/tunnel.mjs';
+
+const UPLOADS = /\/v1\/files\?/;
+const PIXEL = Buffer.from('R0lGODlhAQABAIAAAP8AAAAAACwAAAAAAQABAAACAkQBADs=', 'base64');
+const MIB = 1024 * 1024;
+
+let browser;
+let team;
+let tunnel;
+let root;
+let ann;
+let page; // ann's
+let channelId;
+let channels = 0;
+
+before(async () => {
+  [browser, team] = await Promise.all([launch(), Team.start(1)]);
+  root = await team.register(SETUP_CODE, 'root');
+  ann = await team.register((await root.call('CreateInvite', { roles: ['member'] }, RETRY)).code, 'ann');
+  tunnel = await Tunnel.start(team.cluster.nodes[0]);
+  team.url = tunnel.url;
+  const session = await team.connect().login({ userId: 'ann', password: PASSWORD });
+  page = await team.open(browser, { session: { ...session, expiresUnixMs: '1' } }, '', { ...WITHOUT_WORKER, viewport: { width: 390, height: 664 } });
+});
+beforeEach(async () => {
+  Object.assign(tunnel, { uploads: 0, downloads: 0, faults: [] });
+  await leave();
+  channelId = `c${channels += 1}`;
+  await root.call('CreateChannel', { channelId }, RETRY);
+  await join([root, ann], channelId);
+  await open();
+});
+afterEach(() => assert.deepEqual(page.complaints.splice(0).filter((text) => !/WebSocket connection|Failed to load resource/.test(text)), []));
+after(async () => {
+  await browser?.close();
+  tunnel?.close();
+  await team?.stop();
+});
+
+async function open() {
+  await root.send({ channelId, text: `this is ${channelId}` });
+  await page.evaluate((hash) => { window.location.hash = hash; }, channelId);
+  await see(page, '#messages', `this is ${channelId}`);
+}
+
+async function leave() {
+  tunnel.leave();
+  await page.evaluate(() => window.dispatchEvent(new Event('online')));
+}
+
+// A picture, filled up to `size`.
+const attach = (size = PIXEL.length) => page.evaluate(([start, length]) => {
+  const bytes = new Uint8Array(length).fill(7);
+  bytes.set(start);
+  const dataTransfer = new DataTransfer();
+  dataTransfer.items.add(new File([bytes], 'dot.gif', { type: 'image/gif' }));
+  window.dispatchEvent(new DragEvent('drop', { dataTransfer }));
+}, [[...PIXEL], size]);
+
+async function sendPhoto(size) {
+  await attach(size);
+  await say(page, 'look');
+}
+
+const rows = () => page.evaluate(() => new Promise((done) => {
+  indexedDB.open('raftogram').onsuccess = ({ target: { result: database } }) => {
+    database.transaction('outbox').objectStore('outbox').getAll().onsuccess = ({ target: { result } }) => {
+      database.close();
+      done(result.map((row) => ({ ...row, bytes: row.bytes?.constructor.name })));
+    };
+  };
+}));
+const kept = () => until('the file to be kept', async () => (await rows()).some(({ file }) => file?.isKept));
+const nothingKept = () => until('an empty store', async () => (await rows()).length === 0);
+const sent = async () => (await root.call('ReadHistory', { channelId }, RETRY)).messages.filter(({ authorId }) => authorId === 'ann');
+
+async function assertArrived(expected = ['look dot.gif']) {
+  await until('the messages', async () => (await sent()).length >= expected.length);
+  await nothingKept();
+  await page.locator('#outbox > li, .upload').first().waitFor({ state: 'detached' });
+  assert.deepEqual((await sent()).map(({ payload, files = [] }) => [atob(payload), ...files.map(({ name }) => name)].join(' ')), expected);
+}
+
+async function assertSaves() {
+  const [download] = await Promise.all([page.waitForEvent('download'), press(page, 'Save dot.gif')]);
+  assert.deepEqual(readFileSync(await download.path()), PIXEL);
+}
+
+async function logIn() {
+  await page.getByLabel('Username', { exact: true }).fill('ann');
+  await page.getByLabel('Password', { exact: true }).fill(PASSWORD);
+  await page.keyboard.press('Enter');
+}
+
+test('an expired session keeps a photo', async () => {
+  tunnel.enter();
+  await sendPhoto();
+  await kept();
+  const token = await page.evaluate(() => JSON.parse(localStorage.getItem('raftogram.session')).token);
+  await team.connect({ getToken: () => token }).call('Logout', {}, RETRY); // it is due by the browser's clock
+  await leave();
+  await see(page, '#login-dialog', 'expired');
+  await logIn();
+  await assertArrived();
+});
+
+// element-web 13852, element-x-ios 4590: texts are queued without a network, but files fail.
+test('a photo from a tunnel frees the box, outlives its tab, stays before later texts, and is not downloaded', async () => {
+  tunnel.enter();
+  await sendPhoto(4 * MIB + 1);
+  assert.deepEqual([await page.inputValue('#composer-text'), await page.isVisible('#upload-tray')], ['', false]);
+  await say(page, 'later');
+  await kept();
+  const stored = await rows();
+  const context = page.context();
+  await page.close();
+  page = await visit(browser, `${team.url}#${channelId}`, { context });
+  await see(page, '#outbox .upload img');
+  await leave();
+  await assertArrived(['look dot.gif', 'later']);
+  await see(page, '#messages image-box img');
+  assert.deepEqual([tunnel.uploads, tunnel.downloads], [1, 0]);
+  const bytes = Buffer.from(await (await root.download((await sent())[0].files[0].fileId)).arrayBuffer());
+  assert.ok(bytes.equals(Buffer.concat([PIXEL, Buffer.alloc(4 * MIB + 1 - PIXEL.length, 7)])));
+  // Dexie 1227: iOS fails to store Blobs.
+  assert.deepEqual(stored.flatMap((row) => row.bytes ?? []), ['ArrayBuffer', 'ArrayBuffer']);
+  // A tab of 0.2.0 sends each row that has one of these.
+  assert.deepEqual(stored.filter((row) => 'text' in row || 'change' in row), []);
+});
+
+test('an upload whose packets were dropped starts again when the connection is back, not after its timeout', async () => {
+  tunnel.faults = ['silent'];
+  await sendPhoto();
+  await until('the upload', () => tunnel.uploads === 1);
+  tunnel.enter();
+  await leave();
+  await until('another upload', () => tunnel.uploads === 2, { timeout: 15000 });
+  await assertArrived();
+});
+
+// element-android 1732: a picture that is stuck cannot be cancelled.
+test('a stuck upload shows its progress and can be cancelled, which lets later texts go', async () => {
+  tunnel.faults = ['silent'];
+  await sendPhoto(12 * MIB);
+  await see(page, '#outbox .upload', 'of 12.0 MiB');
+  await say(page, 'later');
+  await see(page, '#outbox', 'Waiting for the message before it');
+  await press(page, 'Cancel', '#outbox');
+  await assertArrived(['later']);
+  tunnel.faults = ['silent'];
+  await press(page, 'Undo');
+  await press(page, 'Cancel dot.gif');
+  assert.equal(await page.inputValue('#composer-text'), 'look');
+  await nothingKept();
+});
+
+test('a message arrives once if the responses to its upload and to itself are lost', async () => {
+  Object.assign(tunnel, { faults: ['unanswered'], isDeaf: true });
+  await sendPhoto();
+  await until('the message', async () => (await sent()).length === 1);
+  await page.evaluate(() => { window.location.hash = ''; }); // so that no subscription confirms it
+  tunnel.enter();
+  await leave();
+  await assertArrived();
+  assert.equal(tunnel.uploads, 2);
+});
+
+test('an attached file outlives a reload, and is uploaded again if the cluster has dropped it', async () => {
+  await attach();
+  const fileId = await until('the upload', async () => (await rows()).find(({ file }) => file?.isKept)?.file.stored?.fileId);
+  await page.reload();
+  await see(page, '#upload-tray .upload img');
+  await ann.call('DiscardUpload', { channelId, fileId }, RETRY);
+  await say(page, 'look');
+  await assertArrived();
+  assert.equal(tunnel.uploads, 2);
+});
+
+test('two tabs upload a file once, and one takes over from the other', async () => {
+  const second = await visit(browser, page.url(), { context: page.context() });
+  await see(second, '#messages', 'this is');
+  await page.bringToFront();
+  tunnel.faults = ['silent'];
+  await sendPhoto();
+  await see(second, '#outbox .upload img');
+  await until('the upload', () => tunnel.uploads === 1);
+  assert.deepEqual(await sent(), []);
+  await page.close();
+  page = second;
+  await assertArrived();
+  assert.equal(tunnel.uploads, 2);
+});
+
+test('a photo that an archived channel or the quota refuses can be saved and retried', async () => {
+  tunnel.enter();
+  await sendPhoto();
+  await root.call('ArchiveChannel', { channelId, isArchived: true }, RETRY);
+  await leave();
+  await see(page, '#outbox .is-failed', 'archived');
+  await assertSaves();
+  await root.call('ArchiveChannel', { channelId, isArchived: false }, RETRY);
+  const others = await Promise.all(Array.from({ length: 20 }, () => ann.upload({ channelId, name: 'x', data: 'x' }, { timeoutMs: 3000 }).catch(() => [])));
+  await press(page, 'Retry', '#outbox');
+  await see(page, '#outbox .is-failed', 'no space for more of your files');
+  await Promise.all(others.flat().map(({ fileId }) => ann.call('DiscardUpload', { channelId, fileId }, RETRY)));
+  await press(page, 'Retry', '#outbox');
+  await assertArrived();
+});
+
+test('a file that is too large holds nothing back, and returns to the box', async () => {
+  await page.route(UPLOADS, (route) => route.fulfill({ status: 413, body: 'from a proxy' }), { times: 1 });
+  tunnel.enter();
+  await see(page, '#banner');
+  await sendPhoto();
+  await say(page, 'later');
+  await leave();
+  await see(page, '#outbox .is-failed', 'too large');
+  await press(page, 'Edit', '#outbox');
+  await assertSaves();
+  await press(page, 'Remove dot.gif');
+  await press(page, 'Send');
+  await assertArrived(['later', 'look']);
+});
+
+test('files follow a channel that is made private, and can be saved when its access is lost', async () => {
+  await attach();
+  await see(page, '.upload[data-state=stored]');
+  tunnel.isDeaf = true; // only the upload learns of the move
+  let held;
+  await page.route(UPLOADS, (route) => { held = route; }, { times: 1 });
+  await sendPhoto();
+  ({ channel: { channelId } } = await root.call('MakeChannelPrivate', { channelId }, RETRY));
+  await (await until('the upload', () => held)).continue();
+  await page.waitForURL(`**/#${channelId}`);
+  tunnel.enter();
+  await leave();
+  await assertArrived(['look dot.gif dot.gif']);
+  await see(page, '#messages', 'look');
+  tunnel.enter();
+  await sendPhoto();
+  await root.call('RemoveChannelMember', { channelId, userId: 'ann' }, RETRY);
+  await leave();
+  await press(page, 'Show', '#send-alerts');
+  await nothingKept();
+  await assertSaves();
+  await press(page, 'Discard it');
+});
+
+test('with full or denied storage the tab says so, and still sends', async () => {
+  const expected = [];
+  for (const isDenied of [false, true]) {
+    const undo = await page.evaluateHandle((refusesAll) => {
+      const { put } = IDBObjectStore.prototype;
+      IDBObjectStore.prototype.put = function refuse(row) {
+        const request = put.call(this, row);
+        if (refusesAll || row.bytes) this.transaction.abort();
+        return request;
+      };
+      return () => { IDBObjectStore.prototype.put = put; };
+    }, isDenied);
+    tunnel.enter();
+    await sendPhoto();
+    await see(page, '#outbox .upload', 'keep this tab open');
+    await see(page, '#keeping', 'in this tab only');
+    await leave();
+    expected.push('look dot.gif');
+    await assertArrived(expected);
+    await page.locator('#keeping').waitFor({ state: 'hidden' });
+    await undo.evaluate((restore) => restore());
+  }
+});
+
+test('a reaction in a tunnel shows on its message, and can be taken back there', async () => {
+  for (const text of ['👍', '🎉']) await root.send({ channelId, kind: 'REACTION', targetSequence: 1, text });
+  await see(page, '.reaction', '🎉');
+  tunnel.enter();
+  for (const hasText of ['👍', '🎉', '🎉']) await page.locator('.reaction', { hasText }).click();
+  await see(page, '#messages .is-pending', /👍\s*2.*🎉\s*1.*Reaction pending/);
+  assert.equal(await page.locator('#outbox > li').count(), 0);
+  await leave();
+  await nothingKept();
+  await see(page, '#messages > li:not(.is-pending)', /👍\s*2.*🎉\s*1/);
+});
+
+test('a logout asks before it erases an attached file', async () => {
+  await attach();
+  await kept();
+  await page.evaluate(() => { window.location.hash = ''; });
+  await fromAccountMenu(page, '#name-button');
+  await page.getByRole('button', { name: 'Log out', exact: true }).last().click();
+  await press(page, 'Discard and log out');
+  await see(page, '#login-dialog', 'You have logged out');
+  await nothingKept();
+  await logIn();
+  await see(page, '#my-name', 'ann');
+});
+
+test('after a restore, which ends all sessions, a photo waits for its author to confirm it', async () => {
+  const { cluster } = team;
+  const [node] = cluster.nodes;
+  writeFileSync(`${cluster.dir}/token`, root.session.token, { mode: 0o600 });
+  await ctl(['backup', 'save', `${cluster.dir}/saved`, '-addr', node.grpc, '-token-file', `${cluster.dir}/token`]);
+  await attach();
+  await see(page, '.upload[data-state=stored]');
+  tunnel.enter();
+  await say(page, 'look');
+  await kept();
+  await cluster.kill(0);
+  rmSync(node.dataDir, { recursive: true });
+  const { code, stderr } = await runDaemon(['-config', node.configPath, '-restore', `${cluster.dir}/saved`]);
+  assert.equal(code, 0, stderr);
+  cluster.startNode(0);
+  root = team.connect();
+  await until('a login', () => root.login({ userId: 'root', password: PASSWORD }));
+  await leave();
+  await logIn();
+  await see(page, '#outbox .is-failed', 'restored from a backup');
+  await assertSaves();
+  await press(page, 'Retry', '#outbox');
+  await assertArrived();
+});

@@ -1,0 +1,65 @@
+// A phone's link to a node, which fails as a test says. The web UI's own files always pass, as if a service worker had them.
+import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
+
+export class Tunnel {
+  isDown = false;
+  /** @type {Array<'silent' | 'unanswered'>} of the next uploads: no more bytes pass, or the response is lost */
+  faults = [];
+  isDeaf = false; // WebSockets receive nothing
+  uploads = 0;
+  downloads = 0;
+  url = '';
+  #server = createServer();
+  #links = new Set();
+
+  /** @param {{http: string}} node */
+  static async start(node) {
+    const tunnel = new Tunnel();
+    const [host, port] = node.http.split(':');
+    tunnel.#server.on('connection', (phone) => tunnel.#relay(phone, connect(Number(port), host)));
+    await once(tunnel.#server.listen(0, host), 'listening');
+    tunnel.url = `http://${host}:${tunnel.#server.address().port}/`;
+    return tunnel;
+  }
+
+  /** Ends the WebSockets. A silent upload learns nothing of it. */
+  enter() {
+    this.isDown = true;
+    for (const link of this.#links) if (link.isWebSocket) link.end();
+  }
+
+  leave() { Object.assign(this, { isDown: false, isDeaf: false }); }
+
+  close() {
+    this.#server.close();
+    for (const link of this.#links) link.end();
+  }
+
+  #relay(phone, node) {
+    const end = () => {
+      phone.destroy();
+      node.destroy();
+      this.#links.delete(link);
+    };
+    const link = { isWebSocket: false, fault: '', end };
+    this.#links.add(link);
+    phone.on('error', end).on('close', end).on('data', (bytes) => {
+      const line = bytes.toString('latin1', 0, 40);
+      const isUpload = line.startsWith('POST /v1/files');
+      link.isWebSocket ||= /^GET \S*\/ws\b/.test(line);
+      if (this.isDown && (isUpload || link.isWebSocket)) return end();
+      if (line.startsWith('GET /v1/files')) this.downloads += 1;
+      if (isUpload) {
+        this.uploads += 1;
+        link.fault = this.faults.shift();
+      }
+      return link.fault === 'silent' ? phone.pause() : node.write(bytes);
+    });
+    node.on('error', end).on('close', () => link.fault === 'silent' || phone.end()).on('data', (bytes) => {
+      // After a first byte the browser does not repeat the request by itself.
+      if (link.fault === 'unanswered') phone.end('HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n');
+      else if (!(link.isWebSocket && this.isDeaf)) phone.write(bytes);
+    });
+  }
+}
