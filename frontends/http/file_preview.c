@@ -13,7 +13,7 @@
 #define WAIT_NS (90 * NS_PER_S)
 #define PAST_THE_END INT64_MAX /* a read there asks nothing of S3 */
 
-enum step { DESCRIBING, MAKING, CONFIRMING, CLOSING, CLOSED };
+enum step { DESCRIBING, MAKING, CONFIRMING, RESPONDING, CLOSING, CLOSED };
 
 struct file_preview {
     struct http1_responder responder;
@@ -49,8 +49,9 @@ static void refuse(struct file_preview *self, enum preview_state state)
     if (is_final) {
         dispatch_status_set(
             &status, DISPATCH_FAILED_PRECONDITION, "NO_PREVIEW", "%s: download the file itself",
-            state == PREVIEW_OFF ? "this node makes no previews"
-                                 : "this is no JPEG, PNG or WebP, or it is damaged or too large");
+            state == PREVIEW_OFF
+                ? "this node makes no previews"
+                : "the file is not a JPEG, PNG or WebP, or it is damaged or too large");
     } else if (state == PREVIEW_OVERLOADED) {
         dispatch_status_set(&status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
                             "too many previews are waiting: try again later");
@@ -68,7 +69,7 @@ static void refuse(struct file_preview *self, enum preview_state state)
     close_preview(self);
 }
 
-static void describe(const struct preview_ticket *ticket, struct http_range range,
+static void describe(const struct preview_ticket *ticket, struct http_range range, bool is_head,
                      struct answer *answer)
 {
     answer->is_file = true;
@@ -81,6 +82,11 @@ static void describe(const struct preview_ticket *ticket, struct http_range rang
     if (answer->status == 206) {
         buf_printf(&answer->fields, "content-range: bytes %" PRIu64 "-%" PRIu64 "/%zu\r\n",
                    range.offset, range.offset + range.length - 1, ticket->image.size);
+    }
+    if (is_head) {
+        answer->is_stream = true;
+        answer->stream_bytes = range.length;
+        return;
     }
     /* The copy is charged to the caller, so a slow one pins nothing in the cache. */
     answer->body.max_bytes = range.length;
@@ -103,7 +109,7 @@ static void respond(struct file_preview *self)
         connect_refuse(416, DISPATCH_OUT_OF_RANGE, "the range is outside the preview", &answer);
         buf_printf(&answer.fields, "content-range: bytes */%zu\r\n", ticket->image.size);
     } else {
-        describe(ticket, range, &answer);
+        describe(ticket, range, head->method == HTTP_METHOD_HEAD, &answer);
     }
     session_answer(self->session, &answer);
     close_preview(self);
@@ -133,7 +139,8 @@ static void advance(struct file_preview *self, struct download_piece *spent)
         self->step = CONFIRMING;
         check_access(self);
     } else {
-        respond(self);
+        self->step = RESPONDING; /* which may copy 10 MB */
+        (void)net_post_in_turn(self->download.loop, self->download.owner, &self->task);
     }
 }
 
@@ -179,6 +186,8 @@ static void on_task(struct net_task *task)
     if (self->step == CLOSED) {
         client_session_unref(&self->session->client);
         free(self);
+    } else if (self->step == RESPONDING) {
+        respond(self);
     } else if (self->step == MAKING && !self->download.is_reading) {
         advance(self, NULL);
     }

@@ -329,7 +329,7 @@ static int create_dispatch(struct daemon *daemon)
         dispatch_add_metrics(daemon->dispatch, provider_metrics(daemon->provider));
     }
     if (rc == 0 && config->files.has_previews) {
-        previews_enable(daemon->dispatch, &daemon->memory);
+        previews_enable(daemon->dispatch, &daemon->memory, config->files.quota_bytes > 0);
     }
     if (rc == 0 && daemon->search != NULL) {
         dispatch_add_metrics(daemon->dispatch, search_metrics(daemon->search));

@@ -44,7 +44,11 @@ static struct bytes convert(struct bytes file, uint32_t side)
         sandbox_give_up();
     }
     picture_turn_upright(&picture);
-    return picture_is_opaque(&picture) ? picture_write_jpeg(&picture) : picture_write_png(&picture);
+    const bool is_opaque = picture_is_opaque(&picture);
+    if (!is_opaque || !picture_may_keep_profile(&picture)) {
+        picture_convert_to_srgb(&picture);
+    }
+    return is_opaque ? picture_write_jpeg(&picture) : picture_write_png(&picture);
 }
 
 void child_run(void)

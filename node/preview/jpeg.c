@@ -17,6 +17,7 @@
 struct reader {
     struct jpeg_decompress_struct jpeg;
     uint8_t *row;
+    struct color_transform *from_cmyk;
     bool is_at_end;
 };
 
@@ -43,7 +44,9 @@ static const uint8_t *next_row(void *context)
 {
     struct reader *reader = context;
     require(jpeg_read_scanlines(&reader->jpeg, &reader->row, 1) == 1);
-    if (reader->jpeg.out_color_space == JCS_CMYK) {
+    if (reader->from_cmyk != NULL) {
+        color_convert(reader->from_cmyk, reader->row, reader->jpeg.output_width);
+    } else if (reader->jpeg.out_color_space == JCS_CMYK) {
         /* The inks are stored inverted, as Photoshop does and browsers assume. */
         for (size_t x = 0; x < reader->jpeg.output_width; x++) {
             uint8_t *pixel = reader->row + x * 4;
@@ -66,8 +69,8 @@ static void read_metadata(struct picture *picture, struct jpeg_decompress_struct
     JOCTET *profile = NULL;
     unsigned size = 0;
     picture->is_gray = jpeg->num_components == 1;
-    if (jpeg->num_components != 4 && jpeg_read_icc_profile(jpeg, &profile, &size)) {
-        picture_set_profile(picture, (struct bytes){profile, size});
+    if (jpeg_read_icc_profile(jpeg, &profile, &size)) {
+        picture->profile = (struct bytes){profile, size};
     }
 }
 
@@ -89,6 +92,10 @@ void picture_read_jpeg(struct picture *picture, struct bytes file, uint32_t side
     picture_init(picture, jpeg->image_width, jpeg->image_height, side);
     read_metadata(picture, jpeg);
     jpeg->out_color_space = jpeg->num_components == 4 ? JCS_CMYK : JCS_EXT_RGBA;
+    if (jpeg->out_color_space == JCS_CMYK) {
+        reader.from_cmyk = color_from_cmyk(picture->profile);
+        picture->profile = (struct bytes){0};
+    }
     jpeg->scale_num = 1;
     jpeg->scale_denom = 8;
     while (jpeg->image_width < picture->width * jpeg->scale_denom ||
@@ -138,7 +145,7 @@ static struct bytes encode(const struct picture *picture, int quality)
 /* Fine detail hides artifacts, so the quality falls until a pixel takes two bits. */
 struct bytes picture_write_jpeg(const struct picture *picture)
 {
-    const size_t goal = (size_t)picture->width * picture->height / 4 + picture->profile.size;
+    const size_t goal = (size_t)picture->width * picture->height / 4;
     for (int quality = QUALITY_MAX;; quality -= QUALITY_STEP) {
         const struct bytes image = encode(picture, quality);
         if (image.size <= goal || image.size <= SMALL_BYTES || quality <= QUALITY_MIN) {

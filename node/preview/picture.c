@@ -4,8 +4,6 @@
 
 #include <stdlib.h>
 
-#define PROFILE_HEADER_BYTES 132
-
 typedef float channels __attribute__((vector_size(16)));
 typedef int32_t whole_channels __attribute__((vector_size(16)));
 
@@ -22,19 +20,6 @@ void picture_init(struct picture *picture, uint32_t width, uint32_t height, uint
     picture->width = shrink(width, longer, side);
     picture->height = shrink(height, longer, side);
     picture->pixels = sandbox_allocate((size_t)picture->width * picture->height, 4);
-}
-
-void picture_set_profile(struct picture *picture, struct bytes profile)
-{
-    const uint8_t *data = profile.data;
-    if (profile.size < PROFILE_HEADER_BYTES || memcmp(data + 36, "acsp", 4) != 0 ||
-        memcmp(data + 16, picture->is_gray ? "GRAY" : "RGB ", 4) != 0) {
-        return;
-    }
-    size_t size = load_u32_be(data);
-    if (size >= PROFILE_HEADER_BYTES && size <= profile.size && size <= PROFILE_BYTES_MAX) {
-        picture->profile = (struct bytes){data, size};
-    }
 }
 
 static void add_row(channels *sums, const uint8_t *row, const struct row_source *source,

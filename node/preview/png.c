@@ -31,21 +31,51 @@ static void on_read(png_structp png, png_bytep out, size_t size)
     *rest = (struct bytes){(const uint8_t *)rest->data + size, rest->size - size};
 }
 
-/* The chunk may follow the pixels, where libpng is not asked to go. */
-static unsigned find_orientation(struct bytes file)
+/* Also finds one that follows the pixels, or that libpng does not know. */
+static struct bytes find_chunk(struct bytes file, const char *name)
 {
     const uint8_t *data = file.data;
     for (size_t at = 8; at + CHUNK_FRAME_BYTES <= file.size;) {
         size_t size = load_u32_be(data + at);
-        if (memcmp(data + at + 4, "eXIf", 4) == 0 && at + CHUNK_FRAME_BYTES + size <= file.size) {
-            return exif_orientation((struct bytes){data + at + 8, size});
+        if (memcmp(data + at + 4, name, 4) == 0 && at + CHUNK_FRAME_BYTES + size <= file.size) {
+            return (struct bytes){data + at + 8, size};
         }
         at += CHUNK_FRAME_BYTES + size;
     }
-    return 0;
+    return (struct bytes){0};
 }
 
-static void read_color_space(struct picture *picture, png_structp png, png_infop info)
+/* The codes are those of ITU-T H.273. */
+static struct color_transform *read_cicp(struct bytes chunk)
+{
+    enum { BT_2020 = 9, DISPLAY_P3 = 12 };
+    static const double bt_2020[] = {0.3127, 0.329, 0.708, 0.292, 0.17, 0.797, 0.131, 0.046};
+    static const double display_p3[] = {0.3127, 0.329, 0.68, 0.32, 0.265, 0.69, 0.15, 0.06};
+    switch (chunk.size > 0 ? *(const uint8_t *)chunk.data : 0) {
+    case BT_2020:
+        return color_from_primaries(bt_2020);
+    case DISPLAY_P3:
+        return color_from_primaries(display_p3);
+    default:
+        return NULL;
+    }
+}
+
+static struct color_transform *read_chrm(struct bytes chunk)
+{
+    double xy[8];
+    if (chunk.size != 8 * sizeof(uint32_t)) {
+        return NULL;
+    }
+    for (size_t i = 0; i < 8; i++) {
+        xy[i] = load_u32_be((const uint8_t *)chunk.data + i * 4) / (double)PNG_FP_1;
+    }
+    return color_from_primaries(xy);
+}
+
+/* Returns the transform that the pixels need if there is no profile. */
+static struct color_transform *read_color_space(struct picture *picture, struct bytes file,
+                                                png_structp png, png_infop info)
 {
     png_charp name;
     png_bytep profile;
@@ -54,10 +84,17 @@ static void read_color_space(struct picture *picture, png_structp png, png_infop
     int compression;
     picture->is_gray = (png_get_color_type(png, info) & PNG_COLOR_MASK_COLOR) == 0;
     if (png_get_iCCP(png, info, &name, &compression, &profile, &size) != 0) {
-        picture_set_profile(picture, (struct bytes){profile, size});
-    } else if (png_get_gAMA_fixed(png, info, &gamma) != 0) {
+        picture->profile = (struct bytes){profile, size};
+        return NULL;
+    }
+    struct color_transform *transform = read_cicp(find_chunk(file, "cICP"));
+    if (transform != NULL || find_chunk(file, "sRGB").size > 0) {
+        return transform;
+    }
+    if (png_get_gAMA_fixed(png, info, &gamma) != 0) {
         png_set_gamma_fixed(png, PNG_DEFAULT_sRGB, gamma);
     }
+    return read_chrm(find_chunk(file, "cHRM"));
 }
 
 static const uint8_t *next_row(void *context)
@@ -83,15 +120,15 @@ void picture_read_png(struct picture *picture, struct bytes file, uint32_t side)
     png_set_chunk_malloc_max(png, 0); /* libpng would also apply it to chunks that it skips */
     /* Texts are never inflated. */
     png_set_keep_unknown_chunks(png, PNG_HANDLE_CHUNK_NEVER, NULL, -1);
-    png_set_keep_unknown_chunks(png, PNG_HANDLE_CHUNK_AS_DEFAULT,
-                                (png_const_bytep) "iCCP\0gAMA\0sRGB", 3);
+    png_set_keep_unknown_chunks(png, PNG_HANDLE_CHUNK_AS_DEFAULT, (png_const_bytep) "iCCP\0gAMA",
+                                2);
     png_read_info(png, info);
     const uint32_t width = png_get_image_width(png, info);
     const uint32_t height = png_get_image_height(png, info);
     picture_init(picture, width, height, side);
     picture->is_lossless = true;
-    picture->orientation = find_orientation(file);
-    read_color_space(picture, png, info);
+    picture->orientation = exif_orientation(find_chunk(file, "eXIf"));
+    struct color_transform *transform = read_color_space(picture, file, png, info);
     png_set_expand(png);
     png_set_scale_16(png);
     png_set_gray_to_rgb(png);
@@ -108,6 +145,7 @@ void picture_read_png(struct picture *picture, struct bytes file, uint32_t side)
         }
     }
     picture_fill(picture, &(struct row_source){width, height, true, next_row, &reader});
+    color_convert(transform, picture->pixels, picture->width * picture->height);
 }
 
 static void on_write(png_structp png, png_bytep data, size_t size)
@@ -126,16 +164,11 @@ struct bytes picture_write_png(const struct picture *picture)
     png_infop info = png_create_info_struct(png);
     require(info != NULL);
     png_set_write_fn(png, &out, on_write, on_flush);
-    png_set_benign_errors(png, 1); /* a malformed profile is left out */
     png_set_compression_level(png, COMPRESSION_LEVEL);
     png_set_filter(png, 0, PNG_FILTER_UP);
     png_set_IHDR(png, info, picture->width, picture->height, 8,
                  picture->is_gray ? PNG_COLOR_TYPE_GRAY_ALPHA : PNG_COLOR_TYPE_RGB_ALPHA,
                  PNG_INTERLACE_NONE, PNG_COMPRESSION_TYPE_DEFAULT, PNG_FILTER_TYPE_DEFAULT);
-    if (picture->profile.size > 0) {
-        png_set_iCCP(png, info, "icc", 0, picture->profile.data,
-                     (png_uint_32)picture->profile.size);
-    }
     png_write_info(png, info);
     for (size_t y = 0; y < picture->height; y++) {
         const uint8_t *row = picture->pixels + y * picture->width * 4;

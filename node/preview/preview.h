@@ -2,17 +2,14 @@
  * See docs/design/previews.md.
  *
  * Reading order: process.c and format.c run in the node. child.c, sandbox.c, jpeg.c, png.c, webp.c,
- * exif.c and picture.c run in the child. */
+ * exif.c, color.c and picture.c run in the child. */
 #ifndef RAFTOGRAM_PREVIEW_H
 #define RAFTOGRAM_PREVIEW_H
 
 #include "base/buf.h"
 
-#include <stdatomic.h>
-
 #define PREVIEW_SIDE_MAX 1600
 #define PREVIEW_BYTES_MAX (16u << 20)
-#define PREVIEW_WALL_S 60
 
 enum preview_format { PREVIEW_UNKNOWN, PREVIEW_JPEG, PREVIEW_PNG, PREVIEW_WEBP };
 
@@ -20,7 +17,7 @@ enum preview_outcome {
     PREVIEW_MADE,
     PREVIEW_IMPOSSIBLE,  /* the image is malformed, or exceeds a limit */
     PREVIEW_NO_SANDBOX,  /* no image has a preview on this machine; the log says why */
-    PREVIEW_INTERRUPTED, /* the child was killed, or could not start */
+    PREVIEW_INTERRUPTED, /* the child was killed or cancelled, or could not start */
     PREVIEW_TIMED_OUT,   /* it got too little CPU time */
 };
 
@@ -30,11 +27,20 @@ struct preview {
     uint64_t cpu_ns;  /* of the child */
 };
 
+/* When to kill the child. */
+struct preview_limit {
+    uint64_t timeout_ns;
+    bool (*is_cancelled)(void *context); /* called at least every 100 ms; once true, it stays so */
+    void *context;
+};
+
 /* To be called first in main(). In the child, it does not return. */
 void preview_main(int argc, char **argv);
 /* By the first 12 bytes. */
 enum preview_format preview_format_of(struct bytes image);
-/* Blocks until the child is gone: for at most PREVIEW_WALL_S, or until `is_cancelled` is set. */
-struct preview preview_make(struct bytes source, uint32_t side, const atomic_bool *is_cancelled);
+/* Blocks until the child is gone. */
+struct preview preview_make(struct bytes source, uint32_t side, const struct preview_limit *limit);
+/* Starts a child without an image. False: it can never enter its sandbox, and the log says why. */
+bool preview_probe(const struct preview_limit *limit);
 
 #endif

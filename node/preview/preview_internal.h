@@ -6,7 +6,6 @@
 #include "preview/preview.h"
 
 #define PIXELS_MAX (UINT64_C(64) << 20)
-#define PROFILE_BYTES_MAX (4u << 20)
 #define CHILD_MEMORY_BYTES (512u << 20)
 #define CHILD_CPU_S 15
 
@@ -53,13 +52,11 @@ struct picture {
     uint8_t *pixels;      /* RGBA, not premultiplied */
     unsigned orientation; /* as in Exif; any other value means upright */
     bool is_gray;
-    bool is_lossless; /* its source is, and may thus have colored text */
-    struct bytes profile;
+    bool is_lossless;     /* its source is, and may thus have colored text */
+    struct bytes profile; /* ICC, as the file has it */
 };
 /* Sizes and allocates it for an original of this size. */
 void picture_init(struct picture *picture, uint32_t width, uint32_t height, uint32_t side);
-/* Keeps a view of the ICC profile, if it is one for the picture's color space. */
-void picture_set_profile(struct picture *picture, struct bytes profile);
 /* Rows of RGBA, at least as many and as long as the picture's. */
 struct row_source {
     uint32_t width;
@@ -72,6 +69,19 @@ void picture_fill(struct picture *picture, const struct row_source *source);
 void picture_turn_upright(struct picture *picture);
 bool picture_is_opaque(const struct picture *picture);
 
+/* color.c. A transform is NULL if its source is missing or malformed, and then changes nothing. */
+struct color_transform;
+/* For inverted inks. */
+struct color_transform *color_from_cmyk(struct bytes profile);
+/* For RGBA with sRGB's curve. `xy` has the chromaticities of white, red, green and blue. */
+struct color_transform *color_from_primaries(const double xy[8]);
+/* To sRGB, in place. The fourth byte of each pixel stays. */
+void color_convert(struct color_transform *transform, uint8_t *pixels, uint32_t count);
+/* True if the profile is small, and one for the picture's color space. */
+bool picture_may_keep_profile(const struct picture *picture);
+/* Applies the profile, and removes it. */
+void picture_convert_to_srgb(struct picture *picture);
+
 /* exif.c: with or without the prefix "Exif". Returns 0 if there is none. */
 unsigned exif_orientation(struct bytes exif);
 
@@ -79,6 +89,7 @@ void picture_read_jpeg(struct picture *picture, struct bytes file, uint32_t side
 void picture_read_png(struct picture *picture, struct bytes file, uint32_t side);
 void picture_read_webp(struct picture *picture, struct bytes file, uint32_t side);
 struct bytes picture_write_jpeg(const struct picture *picture);
+/* Writes no profile. */
 struct bytes picture_write_png(const struct picture *picture);
 
 #endif

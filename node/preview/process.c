@@ -17,6 +17,7 @@
 #define WORDS_MAX 64
 #define WORDS_BYTES_MAX 65536
 #define CANCEL_POLL_MS 100
+#define PROBES_MAX 3
 
 static char child_flag[] = "-preview-decoder";
 static size_t argument_count; /* of this process, without the program's name */
@@ -25,7 +26,8 @@ struct child {
     pid_t pid;
     int fd;
     uint64_t deadline_ns;
-    const atomic_bool *is_cancelled;
+    const struct preview_limit *limit;
+    bool has_died_early; /* before its greeting */
 };
 
 void preview_main(int argc, char **argv)
@@ -103,10 +105,15 @@ static bool is_late(const struct child *child)
     return clock_monotonic_ns(clock_system()) >= child->deadline_ns;
 }
 
+static bool may_continue(const struct child *child)
+{
+    return !child->limit->is_cancelled(child->limit->context) && !is_late(child);
+}
+
 static bool await(const struct child *child, short events)
 {
     struct pollfd entry = {.fd = child->fd, .events = events};
-    while (!atomic_load(child->is_cancelled) && !is_late(child)) {
+    while (may_continue(child)) {
         if (poll(&entry, 1, CANCEL_POLL_MS) > 0) {
             return true;
         }
@@ -141,28 +148,30 @@ static bool receive_all(const struct child *child, void *data, size_t size)
     return done == size;
 }
 
+static void log_no_sandbox(const char *step, const char *reason)
+{
+    log_warn("previews", "there are no previews: the decoder's sandbox cannot be set up",
+             LOG_STR("event", "preview_sandbox_failed"), LOG_STR("step", step),
+             LOG_STR("reason", reason));
+}
+
 static enum preview_outcome fail_start(const char *step, int error)
 {
     if (error == EAGAIN || error == ENOMEM || error == EMFILE || error == ENFILE) {
         return PREVIEW_INTERRUPTED;
     }
-    log_warn("previews", "there are no previews: the decoder's sandbox cannot be set up",
-             LOG_STR("event", "preview_sandbox_failed"), LOG_STR("step", step),
-             LOG_STR("reason", strerror(error)));
+    log_no_sandbox(step, strerror(error));
     return PREVIEW_NO_SANDBOX;
 }
 
-static enum preview_outcome exchange(const struct child *child, struct bytes source, uint32_t side,
+static enum preview_outcome exchange(struct child *child, struct bytes source, uint32_t side,
                                      struct buf *image)
 {
     const struct child_request request = {side, (uint32_t)source.size};
     struct child_greeting greeting = {0};
     uint32_t size = 0;
     if (!receive_all(child, &greeting, sizeof(greeting))) {
-        log_warn("previews",
-                 "the decoder ended before its sandbox was set up: if raftogram's "
-                 "libraries were removed or replaced, restart the node",
-                 LOG_STR("event", "preview_start_failed"));
+        child->has_died_early = may_continue(child);
         return PREVIEW_INTERRUPTED;
     }
     if (greeting.error != 0) {
@@ -201,24 +210,51 @@ static uint64_t stop(const struct child *child)
     return (uint64_t)used.tv_sec * NS_PER_S + (uint64_t)used.tv_nsec;
 }
 
-struct preview preview_make(struct bytes source, uint32_t side, const atomic_bool *is_cancelled)
+static struct preview run(struct child *child, struct bytes source, uint32_t side)
 {
-    struct child child = {.deadline_ns =
-                              clock_monotonic_ns(clock_system()) + PREVIEW_WALL_S * NS_PER_S,
-                          .is_cancelled = is_cancelled};
     struct preview preview = {0};
-    int error = start(&child);
+    child->deadline_ns = clock_monotonic_ns(clock_system()) + child->limit->timeout_ns;
+    int error = start(child);
     if (error != 0) {
         preview.outcome = fail_start("executing /proc/self/exe", error);
         return preview;
     }
-    preview.outcome = exchange(&child, source, side, &preview.image);
-    preview.cpu_ns = stop(&child);
-    if (preview.outcome == PREVIEW_INTERRUPTED && is_late(&child)) {
+    preview.outcome = exchange(child, source, side, &preview.image);
+    preview.cpu_ns = stop(child);
+    if (preview.outcome == PREVIEW_INTERRUPTED && is_late(child)) {
         preview.outcome = PREVIEW_TIMED_OUT;
     }
     if (preview.outcome != PREVIEW_MADE) {
         buf_finish(&preview.image);
     }
     return preview;
+}
+
+struct preview preview_make(struct bytes source, uint32_t side, const struct preview_limit *limit)
+{
+    struct child child = {.limit = limit};
+    const struct preview preview = run(&child, source, side);
+    if (child.has_died_early) {
+        log_warn("previews",
+                 "the decoder ended before its sandbox was set up: if raftogram's "
+                 "libraries were removed or replaced, restart the node",
+                 LOG_STR("event", "preview_start_failed"));
+    }
+    return preview;
+}
+
+bool preview_probe(const struct preview_limit *limit)
+{
+    /* One death may be chance. */
+    for (int i = 0; i < PROBES_MAX; i++) {
+        struct child child = {.limit = limit};
+        struct preview preview = run(&child, (struct bytes){0}, PREVIEW_SIDE_MAX);
+        buf_finish(&preview.image);
+        if (!child.has_died_early) {
+            return preview.outcome != PREVIEW_NO_SANDBOX;
+        }
+    }
+    log_no_sandbox("starting the decoder",
+                   "it ends at once: a system call filter kills it, or it needs LD_LIBRARY_PATH");
+    return false;
 }

@@ -33,7 +33,7 @@
 #endif
 #endif
 
-#define NICENESS 10
+#define NICENESS 5
 
 #define LOAD(field) BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, field))
 #define RETURN(action) BPF_STMT(BPF_RET | BPF_K, (action))

@@ -40,7 +40,7 @@ void picture_read_webp(struct picture *picture, struct bytes file, uint32_t side
     const uint32_t height = WebPDemuxGetI(demuxer, WEBP_FF_CANVAS_HEIGHT);
     picture_init(picture, width, height, side);
     picture->orientation = exif_orientation(find_chunk(demuxer, "EXIF"));
-    picture_set_profile(picture, find_chunk(demuxer, "ICCP"));
+    picture->profile = find_chunk(demuxer, "ICCP");
     const struct span x = scale_span(frame.x_offset, frame.width, width, picture->width);
     const struct span y = scale_span(frame.y_offset, frame.height, height, picture->height);
     const size_t stride = (size_t)picture->width * 4;

@@ -37,6 +37,6 @@ network.step('says why there are none if the sandbox cannot be set up', async ()
   await shell.type(`sudo mkdir -p /etc/systemd/system/raftogram.service.d
     printf '[Service]\\nSystemCallFilter=~prctl\\n' | sudo tee /etc/systemd/system/raftogram.service.d/test.conf
     sudo systemctl daemon-reload; sudo systemctl restart raftogram; raftogramctl create b`);
-  assert.equal(await statusOfPreview(blackPng(900, 900)), 415);
   await host.event('preview_sandbox_failed');
+  assert.equal(await statusOfPreview(blackPng(900, 900)), 415);
 });

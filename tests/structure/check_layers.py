@@ -158,6 +158,7 @@ FOREIGN = {
     "sqlite3.h": {"ctl", "search"},
     "libstemmer.h": {"config", "search"},
     "jpeglib.h": {"preview"},
+    "lcms2.h": {"preview"},
     "png.h": {"preview"},
     "webp/": {"preview"},
     "argon2.h": {"auth"},

@@ -2,7 +2,6 @@
  * Only a complete file queues for the decoder, which thus never waits for S3 or a client. */
 #include "base/clock.h"
 #include "base/errors.h"
-#include "base/fair_queue.h"
 #include "base/thread.h"
 #include "chat/files/file_queries.h"
 #include "dispatch/handler.h"
@@ -19,17 +18,21 @@
 #define OWNER_JOBS_MAX 3
 #define PART_FOR_FILES 2  /* of limits.memory */
 #define PART_FOR_OWNER 16 /* beyond which an owner gets only one job */
+#define DECODE_NS_MAX (60 * NS_PER_S)
 #define TIMED_OUT_NS (30 * NS_PER_S)
 #define SWEEP_NS NS_PER_S
 #define SWEEP_ENTRIES 512
-/* The fair queue is made for short items, and limits debts. This makes its turn 50 ms. */
-#define COST_DIVISOR 200
+#define USAGE_SLOTS 4096
+#define USAGE_HALF_LIFE_NS (60 * NS_PER_S)
+#define UNINTERRUPTED_NS (NS_PER_S / 4)
+#define USAGE_LEAD_NS (2 * NS_PER_S)
 
 struct preview_job {
     struct preview_entry *entry; /* NULL: unused */
-    struct list link;            /* in `turns` */
     uint32_t owner;
-    struct buf file; /* its max_bytes is the file's size; the loader's, and then the decoder's */
+    bool is_queued;    /* the file is complete, and is not being decoded */
+    uint64_t spent_ns; /* in attempts that were preempted */
+    struct buf file;   /* its max_bytes is the file's size; the loader's, and then the decoder's */
 };
 
 struct preview_metrics {
@@ -37,6 +40,7 @@ struct preview_metrics {
     uint64_t hits;
     uint64_t impossible;
     uint64_t interrupted;
+    uint64_t preempted;
     uint64_t rejected;
     uint64_t cpu_ms;
     uint64_t waiting;
@@ -51,13 +55,23 @@ struct previews {
     pthread_mutex_t lock; /* guards the rest */
     pthread_cond_t changed;
     pthread_t thread;
-    bool has_thread; /* from the first request on */
+    bool has_thread;
     struct preview_cache cache;
     size_t swept_bucket;
     struct list waiting; /* tickets without a result, the oldest first */
     struct preview_job jobs[JOBS_MAX];
-    struct fair_queue turns;
+    uint64_t usage_ns[USAGE_SLOTS]; /* the decoder's time, by the hash of an owner */
+    uint64_t usage_period;          /* in half-lives */
     struct preview_metrics metrics;
+};
+
+/* One run of the decoder. */
+struct attempt {
+    struct previews *previews;
+    uint32_t owner;
+    uint64_t rank_ns;
+    uint64_t begin_ns;
+    bool is_preempted;
 };
 
 /* ---- jobs, with the lock held ---- */
@@ -114,7 +128,6 @@ static void start_jobs_within(struct previews *self, size_t owner_jobs_max)
             *job = (struct preview_job){.entry = ticket->entry,
                                         .owner = ticket->owner,
                                         .file.max_bytes = ticket->file_bytes};
-            list_init(&job->link);
             ticket->entry->job = job;
             ticket->state = PREVIEW_LOADING;
             ticket->changed(ticket);
@@ -149,7 +162,6 @@ static void end_job(struct previews *self, struct preview_job *job)
     list_splice_back(&self->waiting, &own);
     budget_give(self->cache.memory, job->file.max_bytes);
     buf_finish(&job->file);
-    list_remove(&job->link);
     job->entry->job = NULL;
     *job = (struct preview_job){0};
     start_jobs(self);
@@ -171,28 +183,98 @@ static void conclude(struct previews *self, struct preview_entry *entry, struct 
     self->metrics.impossible += entry->state == PREVIEW_NEVER;
     self->metrics.interrupted += entry->state == PREVIEW_LATER;
     self->metrics.is_on &= entry->state != PREVIEW_OFF;
-    self->metrics.cpu_ms += (preview.cpu_ns + NS_PER_MS / 2) / NS_PER_MS;
     end_job(self, entry->job);
     preview_cache_keep(&self->cache, entry);
 }
 
+/* ---- turns, with the lock held ----
+ * A fair_queue would let an owner delay each request of another by one item, which here is 15 s. */
+
+static void decay_usage(struct previews *self, uint64_t now_ns)
+{
+    const uint64_t halvings = now_ns / USAGE_HALF_LIFE_NS - self->usage_period;
+    self->usage_period += halvings;
+    for (size_t i = 0; halvings > 0 && i < USAGE_SLOTS; i++) {
+        self->usage_ns[i] = halvings < 64 ? self->usage_ns[i] >> halvings : 0;
+    }
+}
+
+/* The lowest goes first. A slow image does not start afresh with each person who views it. */
+static uint64_t rank_ns_of(const struct previews *self, const struct preview_ticket *ticket)
+{
+    return self->usage_ns[ticket->owner % USAGE_SLOTS] + ticket->entry->job->spent_ns;
+}
+
+/* Tickets are ranked, not jobs, so a heavy owner cannot delay an image by asking for it first. */
+static const struct preview_ticket *find_next(const struct previews *self)
+{
+    const struct preview_ticket *next = NULL;
+    LIST_FOR_EACH (link, &self->waiting) {
+        const struct preview_ticket *ticket = LIST_ENTRY(link, struct preview_ticket, link);
+        const bool is_queued = ticket->entry->job != NULL && ticket->entry->job->is_queued;
+        if (is_queued && (next == NULL || rank_ns_of(self, ticket) < rank_ns_of(self, next))) {
+            next = ticket;
+        }
+    }
+    return next;
+}
+
+/* With the factor, two owners of slow images get ever longer attempts, until these finish. */
+static bool must_yield(const struct previews *self, const struct attempt *attempt)
+{
+    const uint64_t spent_ns = clock_monotonic_ns(clock_system()) - attempt->begin_ns;
+    const struct preview_ticket *next = spent_ns >= UNINTERRUPTED_NS ? find_next(self) : NULL;
+    return next != NULL && next->owner != attempt->owner &&
+           attempt->rank_ns + spent_ns > 2 * rank_ns_of(self, next) + USAGE_LEAD_NS;
+}
+
 /* ---- the thread, which releases the lock for whatever may wait ---- */
 
-static void decode(struct previews *self, struct preview_job *job)
+static bool is_stopping(void *context)
 {
-    struct preview_entry *entry = job->entry;
-    entry->references++;
+    struct previews *self = context;
+    return atomic_load(&self->is_stopping);
+}
+
+static bool is_cancelled(void *context)
+{
+    struct attempt *attempt = context;
+    struct previews *self = attempt->previews;
+    pthread_mutex_lock(&self->lock);
+    attempt->is_preempted |= must_yield(self, attempt);
     pthread_mutex_unlock(&self->lock);
-    const uint64_t begin_ns = clock_monotonic_ns(clock_system());
-    struct preview preview =
-        preview_make(buf_bytes(&job->file), entry->key.side, &self->is_stopping);
+    return attempt->is_preempted || is_stopping(self);
+}
+
+static void decode(struct previews *self, const struct preview_ticket *ticket)
+{
+    struct preview_entry *entry = ticket->entry;
+    struct preview_job *job = entry->job;
+    struct attempt attempt = {.previews = self,
+                              .owner = ticket->owner,
+                              .rank_ns = rank_ns_of(self, ticket),
+                              .begin_ns = clock_monotonic_ns(clock_system())};
+    const struct preview_limit limit = {DECODE_NS_MAX, is_cancelled, &attempt};
+    job->is_queued = false;
+    entry->references++;
+    pthread_mutex_unlock(&self->lock); /* the ticket may end from here on */
+    struct preview preview = preview_make(buf_bytes(&job->file), entry->key.side, &limit);
     /* Of the bytes, because nodes with other libraries make other ones. */
     (void)snprintf(entry->etag, sizeof(entry->etag), "\"%" PRIu32 "-%016" PRIx64 "\"",
                    entry->key.side, (uint64_t)XXH3_64bits(preview.image.data, preview.image.size));
-    const uint64_t cost_ns = clock_monotonic_ns(clock_system()) - begin_ns;
+    const uint64_t spent_ns = clock_monotonic_ns(clock_system()) - attempt.begin_ns;
     pthread_mutex_lock(&self->lock);
-    fair_queue_charge(&self->turns, cost_ns / COST_DIVISOR);
-    conclude(self, entry, preview);
+    self->usage_ns[attempt.owner % USAGE_SLOTS] += spent_ns;
+    self->metrics.cpu_ms += (preview.cpu_ns + NS_PER_MS / 2) / NS_PER_MS;
+    self->metrics.preempted += attempt.is_preempted;
+    if (!attempt.is_preempted) {
+        conclude(self, entry, preview);
+    } else if (entry->references > 1) {
+        job->spent_ns += spent_ns;
+        job->is_queued = true;
+    } else {
+        end_job(self, job);
+    }
     preview_cache_release(&self->cache, entry);
 }
 
@@ -237,20 +319,36 @@ static void *run(void *context)
 {
     struct previews *self = context;
     uint64_t sweep_ns = 0;
+    const bool has_sandbox =
+        preview_probe(&(struct preview_limit){DECODE_NS_MAX, is_stopping, self});
     pthread_mutex_lock(&self->lock);
-    while (!atomic_load(&self->is_stopping)) {
+    self->metrics.is_on = has_sandbox;
+    while (!is_stopping(self)) {
         const uint64_t now_ns = clock_monotonic_ns(clock_system());
-        if (now_ns >= sweep_ns) {
+        decay_usage(self, now_ns);
+        const struct preview_ticket *next = find_next(self);
+        if (list_is_empty(&self->waiting) && self->cache.count == 0) {
+            pthread_cond_wait(&self->changed, &self->lock);
+        } else if (now_ns >= sweep_ns) {
             sweep(self);
             sweep_ns = clock_monotonic_ns(clock_system()) + SWEEP_NS;
-        } else if (fair_queue_is_empty(&self->turns)) {
+        } else if (next == NULL) {
             (void)thread_wait_until(&self->changed, &self->lock, sweep_ns);
+        } else if (!self->metrics.is_on) {
+            conclude(self, next->entry, (struct preview){.outcome = PREVIEW_NO_SANDBOX});
         } else {
-            decode(self, LIST_ENTRY(fair_queue_pop(&self->turns), struct preview_job, link));
+            decode(self, next);
         }
     }
     pthread_mutex_unlock(&self->lock);
     return NULL;
+}
+
+static void start_thread(struct previews *self)
+{
+    if (!self->has_thread) {
+        self->has_thread = thread_start_masked(&self->thread, "previews", run, self) == 0;
+    }
 }
 
 /* ---- tickets ---- */
@@ -267,9 +365,7 @@ static bool may_wait(const struct previews *self, uint32_t owner)
 
 static void admit(struct previews *self, struct preview_ticket *ticket)
 {
-    if (!self->has_thread) {
-        self->has_thread = thread_start_masked(&self->thread, "previews", run, self) == 0;
-    }
+    start_thread(self);
     struct preview_entry *entry =
         self->has_thread ? preview_cache_get(&self->cache, &ticket->key) : NULL;
     ticket->entry = entry;
@@ -280,6 +376,7 @@ static void admit(struct previews *self, struct preview_ticket *ticket)
         self->metrics.waiting++;
         list_push_back(&self->waiting, &ticket->link);
         start_jobs(self);
+        pthread_cond_signal(&self->changed);
     } else {
         self->metrics.rejected++;
         ticket->state = PREVIEW_OVERLOADED;
@@ -326,7 +423,7 @@ void previews_supply(struct preview_ticket *ticket, struct bytes piece)
         conclude(self, job->entry, (struct preview){.outcome = PREVIEW_IMPOSSIBLE});
     } else if (job->file.size == ticket->file_bytes) {
         ticket->state = PREVIEW_WAITING;
-        fair_queue_push(&self->turns, job->owner, &job->link);
+        job->is_queued = true;
         pthread_cond_signal(&self->changed);
     }
     pthread_mutex_unlock(&self->lock);
@@ -363,6 +460,8 @@ static const struct metric metric_rows[] = {
     ROW(COUNTER, impossible, "previews_impossible_total", "Files found to have no preview."),
     ROW(COUNTER, interrupted, "previews_interrupted_total",
         "Decoders that were killed, late, or could not start."),
+    ROW(COUNTER, preempted, "previews_preempted_total",
+        "Decoders that were stopped for a lighter caller."),
     ROW(COUNTER, rejected, "previews_rejected_total", "Requests that found the queue full."),
     ROW(OFFSET, cpu_ms, "previews_cpu_seconds", "CPU time of all decoders since the start."),
     ROW(GAUGE, waiting, "previews_waiting", "Requests that wait for a preview."),
@@ -378,11 +477,14 @@ static void read_metrics(void *context, void *figures)
     pthread_mutex_unlock(&self->lock);
 }
 
-void previews_enable(struct dispatch *dispatch, struct budget *memory)
+void previews_enable(struct dispatch *dispatch, struct budget *memory, bool expects_files)
 {
     struct previews *self = dispatch_state_of(dispatch, &previews_service);
     self->cache.memory = memory;
     self->metrics.is_on = true;
+    if (expects_files) {
+        start_thread(self);
+    }
 }
 
 static int start(struct dispatch *dispatch, void *state)
@@ -393,7 +495,6 @@ static int start(struct dispatch *dispatch, void *state)
     pthread_cond_init(&self->changed, NULL);
     preview_cache_init(&self->cache);
     list_init(&self->waiting);
-    fair_queue_init(&self->turns);
     self->source = (struct metric_source){
         .rows = metric_rows,
         .row_count = sizeof(metric_rows) / sizeof(metric_rows[0]),
@@ -422,7 +523,6 @@ static void finish(void *state)
 {
     struct previews *self = state;
     preview_cache_finish(&self->cache);
-    fair_queue_finish(&self->turns);
     pthread_cond_destroy(&self->changed);
     pthread_mutex_destroy(&self->lock);
 }

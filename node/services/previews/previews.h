@@ -8,8 +8,9 @@
 
 extern const struct service previews_service;
 
-/* Without this there are no previews. Before the frontends start. */
-void previews_enable(struct dispatch *dispatch, struct budget *memory);
+/* Without this there are no previews. Before the frontends start. The sandbox is tried now if the
+ * node `expects_files`, and otherwise at the first request. */
+void previews_enable(struct dispatch *dispatch, struct budget *memory, bool expects_files);
 
 struct preview_key {
     uint8_t file_id[16];
@@ -32,7 +33,7 @@ struct preview_ticket {
     struct preview_key key;
     uint64_t file_bytes;
     uint32_t owner;
-    /* previews_poll() has news. Any thread, with a lock held: must only signal. */
+    /* The state has changed. Any thread, with a lock held: must only signal. */
     void (*changed)(struct preview_ticket *ticket);
     /* With PREVIEW_READY, until previews_close(). */
     struct bytes image;

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { deflateSync } from 'node:zlib';
 import { Team } from '../lib/accounts.mjs';
+import { until } from '../lib/cluster.mjs';
 import { download, upload, verdictOf } from '../lib/files.mjs';
 import { blackPng, chunk, png, repeat, sizeOf, u32 } from '../lib/images.mjs';
 import { needs, runs } from '../lib/needs.mjs';
@@ -114,7 +115,7 @@ describe('previews of images', needs(runs('vips', '--version'), 'vips (libvips-t
   });
 
   // element-hq/synapse#16970: thumbnails of wide-gamut photos were drab.
-  test('a profile stays, unless it is huge or of another color space', async () => {
+  test('a small profile stays, and other color spaces become sRGB', async () => {
     const jpeg = vips(quarters(), 'jpg[profile=p3]');
     const at = jpeg.indexOf('acsp') - 36;
     const profile = Buffer.from(jpeg.subarray(at, at + jpeg.readUInt32BE(at)));
@@ -122,10 +123,33 @@ describe('previews of images', needs(runs('vips', '--version'), 'vips (libvips-t
     const frame = frameOf(vips(quarters(), 'webp[lossless]'));
     const webpWith = (data) => webp(0x20, 1000, 500, riff('ICCP', data), frame);
     for (const file of [jpeg, quarters(chunks), webpWith(profile)]) assert.ok((await preview(file)).includes(profile));
-    assert.ok((await preview(png(1, 1, () => [1, 2, 3, 4], chunks))).includes('iCCP'));
     jpeg.write('CMYK', at + 16);
+    assert.ok(!(await preview(jpeg)).includes('acsp'));
     const huge = Buffer.concat([u32(5 << 20), profile.subarray(4)], 5 << 20);
-    for (const file of [jpeg, webpWith(huge)]) assert.ok(!(await preview(file)).includes('acsp'));
+    for (const space of [chunks.before[0], chunk('iCCP', 'p3\0\0', deflateSync(huge)), chunk('cICP', [12, 13, 0, 1]),
+      chunk('cHRM', ...[31270, 32900, 68000, 32000, 26500, 69000, 15000, 6000].map(u32))]) {
+      assertCorners(await preview(png(1, 1, () => [200, 100, 50, 77], { before: [space] })), [[215, 93, 31, 77]], 2);
+    }
+    assert.ok((await preview(webpWith(huge))).length < 10000);
+    assertCorners(await preview(quarters({ before: [chunk('cHRM', Buffer.alloc(32))] })), 'rgbw');
+  });
+
+  // JimBobSquarePants/ImageProcessor#820: a resized CMYK image had an invalid profile.
+  test('CMYK is converted with its profile', async () => {
+    const cmyk = vips(png(16, 16, () => repeat(16, [140, 40, 90, 20])), 'jpg[profile=cmyk]', 'copy', '--interpretation', 'cmyk');
+    const image = await preview(cmyk);
+    assert.ok(!image.includes('acsp'));
+    assertCorners(image, [[...vips(cmyk, 'ppm', 'icc_transform', 'srgb', '--embedded', '--black-point-compensation').subarray(-3)]]);
+  });
+
+  // opencloud-eu/opencloud#1280, photoprism/photoprism#5616
+  test('Samsung\'s invalid scan parameters and padded profiles are accepted', async () => {
+    const jpeg = vips(quarters(), 'jpg[strip]');
+    jpeg[jpeg.indexOf('ffda', 0, 'hex') + 12] = 0;
+    const tagged = vips(quarters(), 'jpg[profile=p3]');
+    const at = tagged.indexOf('ICC_PROFILE');
+    const padded = tagged.subarray(at, at + tagged.readUInt16BE(at - 2));
+    assertCorners(await preview(withSegment(jpeg, 0xe2, padded)), 'rgbw');
   });
 
   test('strips and 64 megapixels fit', async () => {
@@ -149,4 +173,18 @@ describe('previews of images', needs(runs('vips', '--version'), 'vips (libvips-t
     await preview(jpeg.subarray(0, -2));
     await preview(quarters({ before: Array(200).fill(chunk('zTXt', 'a\0\0', deflateSync(Buffer.alloc(7 << 20)))) }));
   });
+
+  for (const fault of ['error=EPERM', 'signal=KILL']) {
+    test(`a node whose sandbox fails with ${fault} says so when it starts`, needs(runs('strace', '-DD', '-qq', 'true'), 'no strace'), async () => {
+      const node = team.cluster.knownLeader;
+      await team.cluster.stopNode(node.index);
+      const target = fault === 'signal=KILL' ? ['-P', '/proc/self/oom_score_adj', '-e', `inject=openat:${fault}`] : ['-e', `inject=prctl:${fault}`];
+      node.wrapper = ['strace', '-DD', '-f', '--quiet=all', '-o', '/dev/null', ...target];
+      node.env = { ASAN_OPTIONS: 'detect_leaks=0' }; // that check cannot run under a tracer
+      team.cluster.startNode(node.index);
+      await team.cluster.ready(node);
+      await until('the warning', () => node.process.stderr.includes('preview_sandbox_failed'));
+      assert.equal(verdictOf(await request(quarters())), '415 NO_PREVIEW');
+    });
+  }
 });

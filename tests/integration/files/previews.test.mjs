@@ -36,6 +36,7 @@ function procFile(pid, name) {
 
 /** Requests a preview, and stops its decoder inside the sandbox. */
 async function freezeDecoder() {
+  await get(await put(blackPng(1, 1))); // after this, the probe of a node that has just started is gone
   const id = await put(SLOW);
   const response = get(id).catch(() => {});
   const ours = new RegExp(`^Name:\\tpreview\\n[^]*^PPid:\\t${node.process.child.pid}\\n[^]*^Seccomp:\\t2`, 'm');
@@ -120,6 +121,17 @@ test('the decoder inherits nothing, and its death costs one preview', async () =
   await discard(deleted);
   process.kill(pid, 'SIGKILL');
   assert.deepEqual([await response, await next, await late, await get(id)].map(({ status }) => status), [503, 200, 404, 200]);
+});
+
+test('a slow decode yields to a lighter caller, also for a file that the heavy one has requested first', async () => {
+  const [cy, shared] = [await team.join('cy'), await put(NOISE)];
+  await team.call(ann, 'SendMessage', { channelId: 'a', fileIds: [shared] });
+  const { pid, response } = await freezeDecoder();
+  const queued = get(shared);
+  await until('both requests', async () => await valueOf('waiting') === 2);
+  assert.equal((await get(shared, 400, cy)).status, 200);
+  assert.equal(procFile(pid, 'cmdline'), '');
+  assert.deepEqual([await queued, await response].map(verdictOf), ['200', '200']);
 });
 
 test('an image that exhausts the CPU time or crashes the decoder is not tried again', async () => {
