@@ -5,6 +5,7 @@
 #include "base/sha256.h"
 #include "common/jsonrpc_input.h"
 #include "common/params.h"
+#include "dispatch/compression.h"
 #include "ws_internal.h"
 #include "json/json.h"
 
@@ -350,7 +351,7 @@ static void run_request(struct ws_reply *reply, const struct jsonrpc_request *re
         return;
     }
     reply->is_compressed =
-        json_is_true(json_object_get(envelope, "compress")) && ws_may_compress(method);
+        json_is_true(json_object_get(envelope, "compress")) && dispatch_may_compress(method);
     ProtobufCMessage *message;
     struct json_error fault;
     bool is_text = false;

@@ -9,22 +9,6 @@
 
 #define LEVEL 3 /* the highest without lazy matching, whose time depends much on the input */
 
-/* A compressed size tells how much one part of a text resembles another. So no response of these
- * has a credential, or messages of more than one channel. */
-bool ws_may_compress(const struct dispatch_method *method)
-{
-    static const char *const names[] = {
-        "GetThreads",  "GetUsers",   "ListChannelMembers", "ListChannels", "ListGroups",
-        "ListPins",    "ListUnread", "ListUsers",          "ReadHistory",  "ReadRelated",
-        "ReadReplies", "ReadThread", "Subscribe",          "WatchChannels"};
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        if (strcmp(names[i], method->name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static pthread_key_t stream_key;
 static bool has_stream_key;
 

@@ -107,7 +107,6 @@ void ws_set_timer(struct ws *ws);
 
 /* ---- ws_compress.c ---- */
 
-bool ws_may_compress(const struct dispatch_method *method);
 /* Appends the text in zlib's format. False: it is to be sent as it is, and `out` is of no use. */
 bool ws_compress(struct bytes text, struct buf *out);
 
@@ -132,6 +131,8 @@ void ws_write_pongs(struct ws *ws);
 void ws_write_close(struct ws *ws, int code, const char *reason);
 /* Unsent bytes, without the page. */
 size_t ws_backlog(const struct ws *ws);
+/* Plans a leader notification if the client is logged in and has missed a change. */
+void ws_check_leader(struct ws *ws);
 /* Callbacks of net_protocol. */
 void ws_on_writable(void *state);
 void ws_on_notice(void *state);
@@ -192,7 +193,8 @@ struct ws_subscription {
     struct list held_link; /* in ws_batch.held */
     struct ws *ws;
     uint64_t id;
-    char *user_id; /* NULL: without presence */
+    uint64_t sent_sequence; /* at least this one was sent or skipped */
+    char *user_id;          /* NULL: without presence */
     struct dispatch_presence *presence;
     struct ws_reply reply;
     atomic_uint references; /* the feed's, and one for each notice on its way */

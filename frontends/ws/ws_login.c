@@ -213,6 +213,7 @@ static void end_authenticate(struct ws_reply *reply, const struct dispatch_statu
     if (ws->net != NULL) {
         net_set_owner(ws->net, dispatch_owner_of(&session->caller));
         renew_subscriptions(ws);
+        ws_check_leader(ws);
     }
     struct buf result = {0};
     append_identity(session->host->dispatch, session->caller.principal, &result);
@@ -260,6 +261,7 @@ void ws_logged_in(struct client_session *session, const struct dispatch_status *
     }
     if (ws->net != NULL) {
         ws_login_notice(ws); /* its account may have changed since the check */
+        ws_check_leader(ws);
         ws_set_timer(ws);
     }
     ws_regulate(ws);

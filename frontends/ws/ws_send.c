@@ -175,14 +175,18 @@ void ws_on_writable(void *state)
     ws_regulate(ws);
 }
 
-void ws_on_notice(void *state)
+void ws_check_leader(struct ws *ws)
 {
-    struct ws *ws = state;
     unsigned changes = atomic_load(&ws->service->changes);
-    ws_login_notice(ws);
     if (ws_is_known(ws) && ws->told_changes != changes) {
+        ws->told_changes = changes;
         ws->is_leader_due = true;
         net_wake(ws->net);
     }
-    ws->told_changes = changes;
+}
+
+void ws_on_notice(void *state)
+{
+    ws_login_notice(state);
+    ws_check_leader(state);
 }

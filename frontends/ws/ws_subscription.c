@@ -142,7 +142,10 @@ static void on_page(struct feed_source *source, struct bytes encoded, size_t mes
     subscription->ws->service->messages_sent_total += message_count;
     /* The page without its opening brace. */
     const struct bytes shared = {(const char *)encoded.data + 1, encoded.size - 1};
-    if (subscription->reply.is_compressed) {
+    /* Live messages stay shared: their author must not cause a compression for each reader. */
+    bool is_backlog = subscription->sent_sequence < source->last_sequence;
+    subscription->sent_sequence += is_backlog ? message_count : 0;
+    if (subscription->reply.is_compressed && (is_backlog || subscription->is_watcher)) {
         ws_send_page_compressed(subscription->ws, &text, shared);
     } else {
         ws_send_page(subscription->ws, &text, shared);
@@ -194,6 +197,8 @@ void ws_subscribe(struct ws_reply *reply, ProtobufCMessage *request, bool is_tex
         ws_reply_status(reply, &status);
         return;
     }
+    subscription->sent_sequence =
+        is_watcher || query->live_only ? UINT64_MAX : query->after_sequence;
     if (feed_add(&ws->feed, &subscription->source, request,
                  is_text ? DISPATCH_PAGE_JSON_TEXT : DISPATCH_PAGE_JSON) != 0) {
         ws_subscription_unref(subscription);

@@ -1,5 +1,6 @@
 /* The method table, made from the services' rows and the descriptors of proto/. */
 #include "base/check.h"
+#include "dispatch/compression.h"
 #include "dispatch/dispatch_internal.h"
 #include "phalanx/kv.pb-c.h"
 #include "raftogram/v1/accounts.pb-c.h"
@@ -123,4 +124,9 @@ const struct dispatch_method *dispatch_method_by_name(const char *name)
         }
     }
     return NULL;
+}
+
+bool dispatch_may_compress(const struct dispatch_method *method)
+{
+    return (method->row->flags & METHOD_COMPRESSIBLE) != 0;
 }

@@ -1,6 +1,7 @@
 /* Finding, creating and administering accounts. */
 #include "base/errors.h"
 #include "base/unconst.h"
+#include "dispatch/compression.h"
 #include "dispatch/handler.h"
 #include "dispatch/login/account_status.h"
 #include "dispatch/login/readable_id.h"
@@ -590,10 +591,11 @@ static bool create_bot_event(const struct command *command, struct admin_event *
 
 const struct method_row user_methods[] = {
     METHOD(WHO_AM_I, "WhoAmI", ANY_CALLER, 0, who_am_i_prepare, who_am_i_applied, who_am_i_read),
-    METHOD(GET_USERS, "GetUsers", ANY_CALLER, 0, get_users_prepare, work_finish_with_outcome,
-           get_users_read, .request_size = DISPATCH_REQUEST_LARGE),
-    METHOD(LIST_USERS, "ListUsers", AUTH_USERS | AUTH_PRIVATE_CREATE, METHOD_FOR_APPS,
-           list_users_prepare, work_finish_with_outcome, list_users_read),
+    METHOD(GET_USERS, "GetUsers", ANY_CALLER, METHOD_COMPRESSIBLE, get_users_prepare,
+           work_finish_with_outcome, get_users_read, .request_size = DISPATCH_REQUEST_LARGE),
+    METHOD(LIST_USERS, "ListUsers", AUTH_USERS | AUTH_PRIVATE_CREATE,
+           METHOD_FOR_APPS | METHOD_COMPRESSIBLE, list_users_prepare, work_finish_with_outcome,
+           list_users_read),
     METHOD(SUGGEST_USER_ID, "SuggestUserId", ANY_CALLER, METHOD_OPEN, suggest_user_id_prepare,
            suggest_user_id_applied),
     METHOD(CREATE_USER, "CreateUser", AUTH_USERS, METHOD_WRITES | METHOD_AUDITED,

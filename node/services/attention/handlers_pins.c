@@ -3,6 +3,7 @@
 #include "base/unconst.h"
 #include "chat/attention/attention_queries.h"
 #include "chat/messages/records.h"
+#include "dispatch/compression.h"
 #include "services/attention/attend.h"
 
 #define TEXT_BYTES_MAX (8u << 10) /* so that all pins fit into one response */
@@ -90,7 +91,7 @@ static void list_read(struct work *work)
 const struct method_row pin_methods[] = {
     METHOD(SET_PINNED, "SetPinned", AUTH_SEND, METHOD_WRITES, set_prepare, attend_respond_empty,
            .action = CHANNEL_CURATE),
-    METHOD(LIST_PINS, "ListPins", AUTH_READ, 0, list_prepare, work_finish_with_outcome, list_read,
-           .action = CHANNEL_READ),
+    METHOD(LIST_PINS, "ListPins", AUTH_READ, METHOD_COMPRESSIBLE, list_prepare,
+           work_finish_with_outcome, list_read, .action = CHANNEL_READ),
     {0},
 };

@@ -1,6 +1,7 @@
 /* ReadThread, GetThreads and FollowThread. */
 #include "base/errors.h"
 #include "chat/attention/attention_queries.h"
+#include "dispatch/compression.h"
 #include "services/attention/attend.h"
 
 #include <stdlib.h>
@@ -94,10 +95,10 @@ static bool follow_prepare(struct work *work)
 }
 
 const struct method_row thread_methods[] = {
-    METHOD(READ_THREAD, "ReadThread", AUTH_READ, 0, read_thread_prepare, work_finish_with_outcome,
-           read_thread_read, .action = CHANNEL_READ),
-    METHOD(GET_THREADS, "GetThreads", AUTH_READ, 0, get_threads_prepare, work_finish_with_outcome,
-           get_threads_read, .action = CHANNEL_READ),
+    METHOD(READ_THREAD, "ReadThread", AUTH_READ, METHOD_COMPRESSIBLE, read_thread_prepare,
+           work_finish_with_outcome, read_thread_read, .action = CHANNEL_READ),
+    METHOD(GET_THREADS, "GetThreads", AUTH_READ, METHOD_COMPRESSIBLE, get_threads_prepare,
+           work_finish_with_outcome, get_threads_read, .action = CHANNEL_READ),
     METHOD(FOLLOW_THREAD, "FollowThread", AUTH_READ, METHOD_WRITES, follow_prepare,
            attend_respond_empty, .action = CHANNEL_READ),
     {0},

@@ -4,6 +4,7 @@
 #include "chat/attention/attention_queries.h"
 #include "chat/make_private/move_queries.h"
 #include "dispatch/access/sender_claims.h"
+#include "dispatch/compression.h"
 #include "dispatch/handler.h"
 #include "dispatch/subscriptions/channel_rows.h"
 #include "services/channels/channel_query.h"
@@ -355,11 +356,12 @@ const struct method_row channel_methods[] = {
            create_channel_prepare, create_channel_applied,
            .forbidden =
                "this channel id is not available: choose another"), /* said to outsiders too */
-    METHOD(LIST_CHANNELS, "ListChannels", AUTH_READ, METHOD_LISTS, list_channels_prepare,
-           work_finish_with_outcome, list_channels_read, .action = CHANNEL_SEE),
+    METHOD(LIST_CHANNELS, "ListChannels", AUTH_READ, METHOD_LISTS | METHOD_COMPRESSIBLE,
+           list_channels_prepare, work_finish_with_outcome, list_channels_read,
+           .action = CHANNEL_SEE),
     METHOD(WATCH_CHANNELS, "WatchChannels", AUTH_READ,
-           METHOD_STREAMS | METHOD_LISTS | METHOD_SUBSCRIBES, work_refuse_unary,
-           work_finish_with_outcome, .action = CHANNEL_READ),
+           METHOD_STREAMS | METHOD_LISTS | METHOD_SUBSCRIBES | METHOD_COMPRESSIBLE,
+           work_refuse_unary, work_finish_with_outcome, .action = CHANNEL_READ),
     METHOD(UPDATE_CHANNEL, "UpdateChannel", AUTH_MANAGE | AUTH_CREATE,
            METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, update_channel_prepare,
            update_channel_applied,

@@ -7,6 +7,7 @@
 #include "base/unconst.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/attention/join_change.h"
+#include "dispatch/compression.h"
 #include "dispatch/handler.h"
 #include "dispatch/subscriptions/channel_rows.h"
 #include "services/attention/attention.h"
@@ -525,7 +526,8 @@ const struct method_row private_methods[] = {
            .action = CHANNEL_SET_OWNER),
     METHOD(SET_TOPIC, "SetTopic", AUTH_SEND, METHOD_WRITES, set_topic_prepare, respond_channel,
            .action = CHANNEL_CURATE),
-    METHOD(LIST_CHANNEL_MEMBERS, "ListChannelMembers", AUTH_READ, 0, list_members_prepare,
-           .applied = work_finish_with_outcome, list_members_read, .action = CHANNEL_SEE),
+    METHOD(LIST_CHANNEL_MEMBERS, "ListChannelMembers", AUTH_READ, METHOD_COMPRESSIBLE,
+           list_members_prepare, .applied = work_finish_with_outcome, list_members_read,
+           .action = CHANNEL_SEE),
     {0},
 };

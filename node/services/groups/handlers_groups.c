@@ -3,6 +3,7 @@
 #include "base/text_file.h"
 #include "base/unconst.h"
 #include "chat/groups/group_queries.h"
+#include "dispatch/compression.h"
 #include "dispatch/handler.h"
 #include "dispatch/login/account_fields.h"
 #include "raftogram/v1/accounts.pb-c.h"
@@ -262,7 +263,7 @@ const struct method_row groups_methods[] = {
     METHOD(DELETE_GROUP, "DeleteGroup", AUTH_USERS,
            METHOD_WRITES | METHOD_AUDITED | METHOD_NO_ALLOWANCE, delete_prepare, respond_group,
            .event = delete_event),
-    METHOD(LIST_GROUPS, "ListGroups", ANY_CALLER, METHOD_NO_GUESTS, list_prepare,
-           work_finish_with_outcome, list_read),
+    METHOD(LIST_GROUPS, "ListGroups", ANY_CALLER, METHOD_NO_GUESTS | METHOD_COMPRESSIBLE,
+           list_prepare, work_finish_with_outcome, list_read),
     {0},
 };

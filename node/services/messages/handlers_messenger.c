@@ -5,6 +5,7 @@
 #include "chat/files/file.h"
 #include "chat/messages/history.h"
 #include "dispatch/access/sender_claims.h"
+#include "dispatch/compression.h"
 #include "dispatch/handler.h"
 #include "services/attention/attention.h"
 #include "services/guests/guests.h"
@@ -431,10 +432,11 @@ const struct method_row messenger_methods[] = {
     METHOD(PUBLISH, "Publish", AUTH_SEND, METHOD_WRITES | METHOD_STREAMS_BOTH,
            send_messages_prepare, send_messages_applied, .request_size = DISPATCH_REQUEST_BATCH,
            .action = CHANNEL_WRITE),
-    METHOD(READ_HISTORY, "ReadHistory", AUTH_READ, METHOD_TEXT_ENCODING, read_history_prepare,
-           work_finish_with_outcome, read_history_read, .action = CHANNEL_READ),
+    METHOD(READ_HISTORY, "ReadHistory", AUTH_READ, METHOD_TEXT_ENCODING | METHOD_COMPRESSIBLE,
+           read_history_prepare, work_finish_with_outcome, read_history_read,
+           .action = CHANNEL_READ),
     METHOD(SUBSCRIBE, "Subscribe", AUTH_READ,
-           METHOD_STREAMS | METHOD_SUBSCRIBES | METHOD_TEXT_ENCODING, work_refuse_unary,
-           work_finish_with_outcome, .action = CHANNEL_READ),
+           METHOD_STREAMS | METHOD_SUBSCRIBES | METHOD_TEXT_ENCODING | METHOD_COMPRESSIBLE,
+           work_refuse_unary, work_finish_with_outcome, .action = CHANNEL_READ),
     {0},
 };

@@ -1,6 +1,7 @@
 /* ReadRelated: what came after messages and is about them. */
 #include "base/errors.h"
 #include "chat/messages/records.h"
+#include "dispatch/compression.h"
 #include "dispatch/handler.h"
 
 #include <inttypes.h>
@@ -136,7 +137,7 @@ static void read_related_read(struct work *work)
 }
 
 const struct method_row related_methods[] = {
-    METHOD(READ_RELATED, "ReadRelated", AUTH_READ, 0, read_related_prepare,
+    METHOD(READ_RELATED, "ReadRelated", AUTH_READ, METHOD_COMPRESSIBLE, read_related_prepare,
            work_finish_with_outcome, read_related_read, .action = CHANNEL_READ),
     {0},
 };

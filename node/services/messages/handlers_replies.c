@@ -1,5 +1,6 @@
 /* ReadReplies. Replies have no index, so that it works for all stored messages: it scans. */
 #include "base/errors.h"
+#include "dispatch/compression.h"
 #include "dispatch/handler.h"
 
 #include <stdlib.h>
@@ -120,7 +121,7 @@ static void replies_read(struct work *work)
 }
 
 const struct method_row reply_methods[] = {
-    METHOD(READ_REPLIES, "ReadReplies", AUTH_READ, 0, replies_prepare, work_finish_with_outcome,
-           replies_read, .action = CHANNEL_READ),
+    METHOD(READ_REPLIES, "ReadReplies", AUTH_READ, METHOD_COMPRESSIBLE, replies_prepare,
+           work_finish_with_outcome, replies_read, .action = CHANNEL_READ),
     {0},
 };

@@ -1,5 +1,6 @@
 /* MarkRead and ListUnread. */
 #include "base/errors.h"
+#include "dispatch/compression.h"
 #include "dispatch/handler.h"
 #include "dispatch/subscriptions/channel_rows.h"
 
@@ -176,7 +177,7 @@ static void list_unread_read(struct work *work)
 const struct method_row unread_methods[] = {
     METHOD(MARK_READ, "MarkRead", AUTH_READ, METHOD_WRITES | METHOD_NO_ALLOWANCE, mark_read_prepare,
            mark_read_applied, .action = CHANNEL_READ),
-    METHOD(LIST_UNREAD, "ListUnread", AUTH_READ, METHOD_LISTS, list_unread_prepare,
-           work_finish_with_outcome, list_unread_read, .action = CHANNEL_READ),
+    METHOD(LIST_UNREAD, "ListUnread", AUTH_READ, METHOD_LISTS | METHOD_COMPRESSIBLE,
+           list_unread_prepare, work_finish_with_outcome, list_unread_read, .action = CHANNEL_READ),
     {0},
 };
