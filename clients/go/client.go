@@ -84,7 +84,8 @@ func WithTimeout(timeout time.Duration) Option {
 }
 
 // WithNodeTimeout sets how long a node may be silent before another is tried. The default is 3 seconds. Raise it on a
-// link that needs longer for a megabyte. It must exceed a second, which is the interval of heartbeats.
+// link that needs longer for a megabyte. It must exceed a second, which is the interval of heartbeats. With
+// slow handshakes or round trips, it grows by itself to at most four times as much.
 func WithNodeTimeout(timeout time.Duration) Option {
 	return func(c *config) { c.nodeTimeout = timeout }
 }

@@ -239,3 +239,25 @@ func TestAFailedMailIsNotRepeated(t *testing.T) {
 		}
 	})
 }
+
+func TestTheNodeTimeoutGrowsOnASlowLinkAndShrinksAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var isFast atomic.Bool
+		respond := func(stream grpc.ServerStream, _ int) error {
+			if !isFast.Load() {
+				sleep(stream.Context(), 8*time.Second)
+			}
+			return stream.SendMsg(&pb.DiscoverResponse{})
+		}
+		client := connect(t, handlers{pb.Cluster_Discover_FullMethodName: respond})
+		_, err := pb.NewClusterClient(client).Discover(t.Context(), &pb.DiscoverRequest{})
+		check(t, err)
+		isFast.Store(true)
+		time.Sleep(2 * discoverIntervalMax)
+		_, l := client.nodes.pick(nil, false)
+		defer l.release()
+		if l.timeout() != client.nodeTimeout {
+			t.Fatalf("the timeout is still %v", l.timeout())
+		}
+	})
+}

@@ -15,7 +15,10 @@ import (
 	"google.golang.org/grpc/keepalive"
 )
 
-const responseBytesMax = 16 << 20
+const (
+	responseBytesMax = 16 << 20
+	timeoutGrowthMax = 4 // times nodeTimeout
+)
 
 // link is the connections to one address, which are made when they are first used. A node replaces its link when that
 // goes silent, and the old one stays open for the calls that still use it.
@@ -23,8 +26,10 @@ type link struct {
 	conn *grpc.ClientConn
 	// Files have a connection of their own, because a node pauses the subscriptions of a connection on which downloads
 	// are waiting to be read.
-	fileConn *grpc.ClientConn
-	users    atomic.Int64
+	fileConn     *grpc.ClientConn
+	users        atomic.Int64
+	timeoutNs    atomic.Int64
+	hasResponded atomic.Bool // to Discover
 }
 
 // newLink returns a link with one user.
@@ -47,7 +52,7 @@ func newLink(c *config, address string) (*link, *Error) {
 		// By default, gRPC would ignore a restarted node for up to two minutes.
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: backoffMin, Multiplier: 1.6, Jitter: 0.2, MaxDelay: backoffMax},
-			MinConnectTimeout: 2 * c.nodeTimeout,
+			MinConnectTimeout: timeoutGrowthMax * c.nodeTimeout,
 		}),
 		// This is for a transfer whose connection dies while its node still responds to Discover on the other.
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 3 * c.nodeTimeout}),
@@ -57,6 +62,7 @@ func newLink(c *config, address string) (*link, *Error) {
 	// With passthrough, a name is resolved again for each connection.
 	target := "passthrough:///" + strings.ReplaceAll(address, "%", "%25")
 	l := &link{}
+	l.setTimeout(c, c.nodeTimeout)
 	if l.conn, err = grpc.NewClient(target, options...); err != nil {
 		return nil, invalid("%s: %v", address, err)
 	}
@@ -70,6 +76,13 @@ func newLink(c *config, address string) (*link, *Error) {
 func isLoopback(host string) bool {
 	ip, _ := netip.ParseAddr(host)
 	return ip.IsLoopback() || strings.EqualFold(host, "localhost")
+}
+
+// timeout returns how long the node may be silent.
+func (l *link) timeout() time.Duration { return time.Duration(l.timeoutNs.Load()) }
+
+func (l *link) setTimeout(c *config, wanted time.Duration) {
+	l.timeoutNs.Store(int64(max(c.nodeTimeout, min(wanted, timeoutGrowthMax*c.nodeTimeout))))
 }
 
 func (l *link) acquire() *link {

@@ -159,6 +159,11 @@ func (ns *nodes) reconnect(n *node, silent *link) {
 		return
 	}
 	if l, e := newLink(&ns.client.config, n.address); e == nil {
+		timeout := silent.timeout()
+		if !silent.hasResponded.Load() {
+			timeout *= 2 // The handshake may need longer.
+		}
+		l.setTimeout(&ns.client.config, timeout)
 		n.link = l
 		silent.release()
 	}
@@ -217,10 +222,17 @@ func (ns *nodes) probe(ctx context.Context, n *node, l *link) bool {
 	if e != nil {
 		token = nil // A rejection also shows that the node is alive.
 	}
-	limited, cancel := context.WithTimeout(withHeaders(ctx, token), c.nodeTimeout)
+	began := time.Now()
+	limited, cancel := context.WithTimeout(withHeaders(ctx, token), l.timeout())
 	defer cancel()
 	var remote peer.Peer
 	response, err := pb.NewClusterClient(l.conn).Discover(limited, &pb.DiscoverRequest{}, grpc.Peer(&remote))
+	if err == nil || asError(err).Reason != "" {
+		l.setTimeout(&c.config, 2*time.Since(began))
+		if !l.hasResponded.Swap(true) && l.timeout() > c.nodeTimeout {
+			ns.stale.notify() // Measure again, without the handshake.
+		}
+	}
 	if err == nil {
 		if token != nil {
 			token.accepted.Store(true)

@@ -90,7 +90,7 @@ func (r *retry) run(ctx context.Context, try func(*attempt) error) *Error {
 	}
 }
 
-// begin starts an attempt, whose node has nodeTimeout to respond. The context must be bound to the client.
+// begin starts an attempt, whose node has its link's timeout to respond. The context must be bound to the client.
 func (r *retry) begin(ctx context.Context) (*attempt, *Error) {
 	c := r.client
 	a := &attempt{client: c}
@@ -113,7 +113,7 @@ func (r *retry) begin(ctx context.Context) (*attempt, *Error) {
 	a.node, a.link = c.nodes.pick(r.failures, r.last != nil && r.last.Reason == "NOT_LEADER")
 	a.ctx, a.cancel = context.WithCancelCause(withHeaders(ctx, a.token))
 	context.AfterFunc(a.ctx, a.link.release)
-	a.timer = time.AfterFunc(c.nodeTimeout, func() { a.cancel(errSilent) })
+	a.timer = time.AfterFunc(a.link.timeout(), func() { a.cancel(errSilent) })
 	return a, nil
 }
 
@@ -177,8 +177,8 @@ func (r *retry) progressed() {
 	*r = retry{client: r.client, limit: r.limit, isAnonymous: r.isAnonymous, onFailure: r.onFailure}
 }
 
-// expect gives the node nodeTimeout from now for its next response.
-func (a *attempt) expect() { a.timer.Reset(a.client.nodeTimeout) }
+// expect gives the node its link's timeout from now for its next response.
+func (a *attempt) expect() { a.timer.Reset(a.link.timeout()) }
 
 // relax lets the node be silent.
 func (a *attempt) relax() { a.timer.Stop() }

@@ -8,10 +8,11 @@ import pickle
 import signal
 import subprocess
 import sys
+import time
 
 import grpc
 import pytest
-from conftest import PATIENCE_S
+from conftest import PATIENCE_S, Node
 
 import raftogram
 from raftogram import _calls, _cluster, _errors, _sender
@@ -64,6 +65,16 @@ def test_a_small_batch_is_repeated_whole_after_a_timeout(client, node, monkeypat
     while len(node.await_send().messages) < 8:
         pass
     assert len(node.await_send().messages) == 8
+
+
+def test_the_timeout_grows_on_a_slow_link(request, monkeypatch):
+    def delayed(method):
+        return lambda *arguments: time.sleep(0.5) or method(*arguments)
+
+    monkeypatch.setattr(_cluster, "SILENCE_S", 0.3)
+    for name in ("Discover", "SendMessages"):
+        monkeypatch.setattr(Node, name, delayed(getattr(Node, name)))
+    assert request.getfixturevalue("client").send("c", "text") == 1
 
 
 def test_a_cancelled_message_is_not_sent(client, node):

@@ -29,6 +29,7 @@ P = TypeVar("P", bound=Proto)
 
 SILENCE_S = 3.0
 DISCOVER = "/raftogram.v1.Cluster/Discover"
+_SILENCE_GROWTH_MAX = 4
 _DISCOVER_INTERVAL_S = 10.0
 _LEADERLESS_INTERVAL_S = 0.5
 _LIVENESS_INTERVAL_S = 1.0
@@ -122,6 +123,12 @@ class Node:
         self.probe: asyncio.Task[None] | None = None
         self.links: set[Link] = set()
         self.rank = random.random()
+        self.needed_s = 0.0  # for a response, with a margin
+
+    @property
+    def silence_s(self) -> float:
+        """How long the node may be silent."""
+        return min(max(SILENCE_S, self.needed_s), _SILENCE_GROWTH_MAX * SILENCE_S)
 
     @property
     def is_connected(self) -> bool:
@@ -216,12 +223,16 @@ class Link:
     async def unary(self, path: str, request: Proto, response: type[P], cluster_id: str | None = None) -> P:
         """With `cluster_id`, the call fails on any other cluster, where its sequences would name other messages."""
         headers = {"raftogram-cluster-id": cluster_id} if cluster_id else {}
-        result: P = await self.start("unary_unary", path, response, request, timeout=SILENCE_S, **headers)
+        began = time.monotonic()
+        result: P = await self.start("unary_unary", path, response, request, timeout=self.node.silence_s, **headers)
+        needed_s = 2 * (time.monotonic() - began)
+        if path == DISCOVER or needed_s < self.node.needed_s:  # Other calls may have waited for an election.
+            self.node.needed_s = needed_s
         return result
 
     async def unless_silent(self, step: Awaitable[T]) -> T:
         try:
-            async with asyncio.timeout(SILENCE_S):
+            async with asyncio.timeout(self.node.silence_s):
                 return await step
         except TimeoutError:
             raise self._give_up() from None
@@ -255,7 +266,7 @@ class Link:
 
     def _give_up(self) -> Error:
         self._cluster.retire(self.node)
-        return Error(f"{self.node.address}: no response for {SILENCE_S:g} s", StatusCode.UNAVAILABLE)
+        return Error(f"{self.node.address}: no response for {self.node.silence_s:.3g} s", StatusCode.UNAVAILABLE)
 
 
 def _interrupted() -> Error:
@@ -306,6 +317,7 @@ class Cluster:
         self._given_replicas: set[str] = set()
         self._nodes: dict[str, Node] = {}
         self._retired: set[Node] = set()
+        self._needed_s: dict[str, float] = {}  # by address, for the connection after one that never responded
         self._refreshed_at = 0.0
         self._is_abandoned = False
         self._timer: asyncio.TimerHandle | None = None
@@ -547,6 +559,7 @@ class Cluster:
             if self._credentials is not None and self._tls_sessions is None:
                 self._tls_sessions = ssl_session_cache_lru(_TLS_SESSIONS_MAX)
             self._nodes[address] = Node(address, self._credentials, self._tls_sessions)
+            self._nodes[address].needed_s = self._needed_s.pop(address, 0.0)
         node = self._nodes[address]
         # With one proxy there is nothing to choose, and a probe that it passes to a frozen node costs the connection.
         is_pointless = self._is_behind_proxy and len(self._given) == 1 and node.is_up
@@ -555,6 +568,7 @@ class Cluster:
 
     async def _probe(self, node: Node) -> None:
         token = Token(None)
+        began = time.monotonic()
         try:
             with contextlib.suppress(Error):  # Without a token, the response still shows that the node is alive.
                 token = await self.tokens.get()
@@ -572,6 +586,8 @@ class Cluster:
                 await self._detect_proxy(node)
             self._learn(node.view)
         except Error as error:
+            if not node.is_up and is_transport_failure(error):
+                self._needed_s[node.address] = 2 * (time.monotonic() - began)  # The handshake may need longer.
             node.is_up = not is_transport_failure(error)
             if not node.is_up:
                 self.last_failure = error
