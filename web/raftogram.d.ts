@@ -425,7 +425,10 @@ export interface Options {
   connectTimeoutMs?: number;
   /** Asks for large responses to be compressed, if the node and the platform can. */
   compress?: boolean;
-  /** Saves a round trip: waiting reads and subscriptions go out with Authenticate, before the event `identity`. */
+  /**
+   * Saves round trips: waiting reads and subscriptions go out with Authenticate, before the event `identity`. Calls that
+   * need no token share a connection with the login.
+   */
   readsEarly?: boolean;
   /** Adds `slackMs` to every timeout, also to a given `timeoutMs`. */
   adaptsTimeouts?: boolean;

@@ -118,6 +118,7 @@ const METHOD_NOT_FOUND = -32601;
 const LOGIN_ID = 'login'; // of the calls of Authenticate; the others have numbers
 
 const ANONYMOUS = Symbol('an option: the client makes its calls without Authenticate');
+const BEFORE_LOGIN = Symbol('an option of a call: it uses the connection that waits for a token');
 const HELD_TAG = Symbol('an option of a call: it is conditional');
 
 // Durations are measured by a monotonic clock.
@@ -478,6 +479,7 @@ export class Client {
   #overdue = null; // {id, sentAt} of a read that has timed out: its response still shows the latency
   #strikes = 0; // young connections in a row that were left for their silence
   #inflating = null; // the promise of the last event that waits for a compressed frame
+  #canInflate = Boolean(globalThis.DecompressionStream); // until it fails, which it might on each connection
   #retryTimer = null;
   #watchTimer = null;
   #quorumTimer = null;
@@ -546,9 +548,15 @@ export class Client {
 
   get #extraMs() { return this.#options.adaptsTimeouts ? this.slackMs : 0; }
 
+  // TCP, TLS and the upgrade take three round trips, of a length that is unknown at first.
+  get #usualDialMs() {
+    const { connectTimeoutMs, adaptsTimeouts } = this.#options;
+    return Math.max(connectTimeoutMs * (adaptsTimeouts && !this.#hello ? 2 : 1), 2 * this.#dialMs);
+  }
+
   get #dialLimitMs() {
     const { connectTimeoutMs } = this.#options;
-    return Math.min(connectTimeoutMs * CONNECT_GROWTH_MAX, Math.max(connectTimeoutMs * 2 ** this.#dialTimeouts, 2 * this.#dialMs));
+    return Math.min(connectTimeoutMs * CONNECT_GROWTH_MAX, Math.max(connectTimeoutMs * 2 ** this.#dialTimeouts, this.#usualDialMs));
   }
 
   // Where the cluster's nodes are, as far as known: [{url, nodeId}].
@@ -605,14 +613,14 @@ export class Client {
     }
     if (method === 'WatchChannels') throw new TypeError('use client.watchChannels() in place of WatchChannels');
     const isWithoutToken = WITHOUT_TOKEN.has(method) || (ALSO_WITHOUT_TOKEN.has(method) && this.#state !== 'open');
-    if (isWithoutToken && !this.#options[ANONYMOUS] && this.#state !== 'closed') {
+    if (isWithoutToken && !this.#options[ANONYMOUS] && !options[BEFORE_LOGIN] && this.#state !== 'closed') {
       return this.#callAnonymously(method, params, { ...options, timeoutMs, retry });
     }
     const tried = { id: 0, isInDoubt: false }; // the call now in the queue or in flight
     const cancel = () => this.#take(tried.id)?.reject(this.#cancelledError());
     signal?.addEventListener('abort', cancel);
     try {
-      return await this.#repeat({ method, params, timeoutMs, retry, signal, tried, tag: options[HELD_TAG] });
+      return await this.#repeat({ method, params, timeoutMs, retry, signal, tried, tag: options[HELD_TAG], isBeforeLogin: options[BEFORE_LOGIN] });
     } catch (error) {
       throw tried.isInDoubt && !READS.has(method) ? copyError(error, { outcomeUnknown: true }) : error;
     } finally {
@@ -626,18 +634,48 @@ export class Client {
     return this.call(method, params, { ...options, [HELD_TAG]: String(tag ?? '') });
   }
 
-  // Uses a connection of its own: this client has none while it waits for a token.
+  // A connection that waits for a token may end at any moment, so only reads try it. Other calls get a new one.
   async #callAnonymously(method, params, options) {
+    const deadline = now() + options.timeoutMs;
+    if (this.#options.readsEarly && this.#state === 'login' && this.#socket && READS.has(method)) {
+      try {
+        return await this.call(method, params, { ...options, retry: false, [BEFORE_LOGIN]: true });
+      } catch (error) {
+        if (this.#state === 'closed' || now() >= deadline || !isWorthRepeating(error, true)) throw error;
+      }
+    }
     const client = new Client([this.url, ...this.#nodes.map(({ url }) => url)],
       { ...this.#options, clusterId: this.#clusterId, [ANONYMOUS]: true });
     client.#dialMs = this.#dialMs;
     this.#anonymousClients.add(client);
     try {
-      return await client.call(method, params, options);
+      const result = await client.call(method, params, { ...options, timeoutMs: deadline - now() });
+      if (this.#options.readsEarly) this.#takeOver(client);
+      return result;
     } finally {
       this.#anonymousClients.delete(client);
       client.close();
     }
+  }
+
+  // The token that Login has returned can then be presented without another handshake.
+  #takeOver(other) {
+    const leftMs = other.#openedAt + TOKEN_WAIT_MS - now();
+    const isWanted = this.#state === 'login' && this.#tokensTried === 0;
+    const isSame = other.url === this.url && other.#clusterId === this.#clusterId;
+    if (!isWanted || !isSame || other.#state !== 'open' || leftMs <= 0) return;
+    this.#hangUp();
+    this.#hello = other.#hello;
+    this.#attach(other.#socket);
+    other.#socket = null;
+    this.#lastHeard = now();
+    this.#watchTimer = setTimeout(() => this.#hangUp(), leftMs);
+  }
+
+  // Ends the connection that waits for a token.
+  #hangUp() {
+    this.#detach(CLOSE_NORMAL);
+    this.#requeue();
   }
 
   async login(params, options) { return this.#useSession(await this.call('Login', params, { retry: true, ...options })); }
@@ -648,7 +686,7 @@ export class Client {
 
   refreshToken() { if (this.#state === 'open') this.#renewToken(); }
 
-  async #repeat({ method, params, timeoutMs, retry, signal, tried, tag }) {
+  async #repeat({ method, params, timeoutMs, retry, signal, tried, tag, isBeforeLogin }) {
     const repeatable = isRepeatable(method, params);
     const deadline = now() + timeoutMs;
     let clusterId = '';
@@ -658,11 +696,12 @@ export class Client {
       const remainingMs = deadline - now();
       const tryMs = retry && repeatable
         ? Math.min(remainingMs, this.#options.attemptTimeoutMs) : remainingMs;
-      const call = { method, params, tag, repeatable, isMovable, timeoutMs: tryMs };
+      const call = { method, params, tag, repeatable, isMovable, isBound: isBeforeLogin, timeoutMs: tryMs };
       try {
         return await new Promise((resolve, reject) => {
           this.#enqueue(Object.assign(call, { resolve, reject }));
           tried.id = call.id;
+          if (isBeforeLogin) this.#transmit(call);
         });
       } catch (error) {
         tried.isInDoubt ||= mayHaveRun(call, error);
@@ -784,7 +823,7 @@ export class Client {
   // Connects at once instead of after the pause, because the network is available again.
   wake() {
     const isStuck = this.#state === 'connecting' && this.#socket && this.#openedAt === 0 &&
-      now() - this.#dialedAt > Math.max(this.#options.connectTimeoutMs, 2 * this.#dialMs);
+      now() - this.#dialedAt > this.#usualDialMs;
     if (isStuck) this.#lost({ avoid: true });
     if (this.#state !== 'waiting') return;
     clearTimeout(this.#retryTimer);
@@ -854,9 +893,17 @@ export class Client {
       this.#lost({ avoid: true });
       return;
     }
-    this.#socket = socket;
+    this.#attach(socket);
     this.#openedAt = 0;
     this.#dialedAt = now();
+    this.#watchTimer = deadlineTimer(() => {
+      this.#dialTimeouts += 1;
+      this.#lost({ avoid: true });
+    }, this.#dialLimitMs);
+  }
+
+  #attach(socket) {
+    this.#socket = socket;
     if (this.#options.compress) socket.binaryType = 'arraybuffer';
     socket.onmessage = ({ data }) => {
       this.#lastHeard = now();
@@ -865,7 +912,7 @@ export class Client {
     };
     socket.onclose = (event) => this.#inOrder(() => {
       if (this.#state === 'login') {
-        this.#detach();
+        this.#hangUp();
         return;
       }
       if (event.code === CLOSE_LOGGED_OUT && this.#token) {
@@ -878,10 +925,6 @@ export class Client {
     });
     socket.onerror = (event) => { this.#failure = event?.message ? `: ${event.message}` : ''; }; // a close follows
     socket.onprogress = () => { this.#lastHeard = now(); }; // part of a frame; see clients/js/src/node_socket.js
-    this.#watchTimer = deadlineTimer(() => {
-      this.#dialTimeouts += 1;
-      this.#lost({ avoid: true });
-    }, this.#dialLimitMs);
   }
 
   // Inflating is asynchronous, and later events of the socket must not overtake it. A damaged frame has no text, which
@@ -894,6 +937,7 @@ export class Client {
     const socket = this.#socket;
     const handled = Promise.resolve(this.#inflating).then(async () => {
       const text = compressed && this.#socket === socket ? await inflate(compressed).catch(() => '') : '';
+      if (compressed && !text && this.#socket === socket) this.#canInflate = false;
       await nextTask(); // as with real events, whoever has awaited the previous frame goes first
       if (this.#inflating === handled) this.#inflating = null;
       if (this.#socket === socket) guarded(handle, text);
@@ -1061,7 +1105,7 @@ export class Client {
     for (const subscription of [...this.#subscriptions]) this.#ask(subscription);
     for (const call of [...this.#calls.values()]) {
       if (!isReading(call)) break;
-      this.#transmit(call);
+      if (!call.isSent) this.#transmit(call);
     }
   }
 
@@ -1120,7 +1164,7 @@ export class Client {
     this.#state = 'login';
     this.#openedAt = 0;
     clearTimeout(this.#watchTimer);
-    if (keepsSocket && dueAt === 0) this.#watchTimer = setTimeout(() => this.#detach(CLOSE_NORMAL), TOKEN_WAIT_MS);
+    if (keepsSocket && dueAt === 0) this.#watchTimer = setTimeout(() => this.#hangUp(), TOKEN_WAIT_MS);
     else this.#detach(CLOSE_NORMAL);
     this.#requeue();
     for (const subscription of this.#subscriptions) this.#pause(subscription);
@@ -1527,7 +1571,7 @@ export class Client {
   #frameOf(call) {
     const { hasCompression, hasTags } = this.#hello;
     let members = '';
-    if (this.#options.compress && hasCompression && globalThis.DecompressionStream && isReading(call)) members += ',"compress":true';
+    if (this.#options.compress && hasCompression && this.#canInflate && isReading(call)) members += ',"compress":true';
     if (call.tag !== undefined && hasTags) members += `,"ifNoneMatch":${JSON.stringify(call.tag)}`;
     return members ? `${call.frame.slice(0, -1)}${members}}` : call.frame;
   }

@@ -1,6 +1,6 @@
 // Keeps the page's own files, so that it opens at once, and also when its node is down. A visit gets the kept document,
-// and the node is asked behind it; a reload asks the node first. docs/design/slow-links.md has the rules. Browsers run
-// this over https and on localhost only.
+// and the node is asked behind it. docs/design/slow-links.md has the rules. Browsers run this over https and on
+// localhost only.
 const CACHE = 'raftogram';
 const PATIENCE_MS = 3000; // for the node, if the file is kept
 const ROOT = new URL('./', self.location.href).href;
@@ -11,6 +11,8 @@ const START_FILE = /static-\w+\/[\w.-]+/g; // in the document
 const OWN_DOCUMENT = 'id="load-error"'; // which a proxy's login page lacks
 const DOUBT = `${ROOT}document-in-doubt`; // kept while the node serves something that could not replace the document
 const DOUBT_PATIENCE_MS = 15000;
+const OUTDATED = `${ROOT}document-outdated`; // kept once a tab has met another version, which its reload is then for
+const RELOAD_PATIENCE_MS = 150; // not noticed, and on a fast link it saves a second reload
 const FILES_MAX = 500;
 const VERSIONS_MAX = 3; // tabs from before an upgrade still load their parts
 const TRIES_MAX = 8; // behind a load balancer, the next request may reach a node that has the version
@@ -23,6 +25,9 @@ const isDown = ({ status }) => status >= 500 || status === 408 || status === 429
 const isFile = ({ ok, redirected, headers }) => ok && !redirected && !headers.get('content-type')?.startsWith('text/html');
 const after = (ms, value) => new Promise((done) => { setTimeout(done, ms, value); });
 
+const markOutdated = () => caches.open(CACHE).then((cache) => cache.put(OUTDATED, new Response(''))).catch(() => {});
+const markInDoubt = (cache) => cache.put(DOUBT, new Response('')).catch(() => cache.delete(ROOT, { ignoreVary: true })); // the disk is full
+
 self.importScripts('./push/sounded.js', './push/worker.js', './share/worker.js');
 
 self.addEventListener('install', () => self.skipWaiting());
@@ -31,6 +36,7 @@ self.addEventListener('activate', (event) => event.waitUntil(self.clients.claim(
 async function fetched(request, isWanted = () => true) {
   let response = await fetch(request);
   for (let tries = 1; response.status === 404 && versionOf(request.url) && tries < TRIES_MAX; tries += 1) response = await fetch(request);
+  if (response.status === 404 && versionOf(request.url)) await markOutdated();
   if (isFile(response) && isWanted()) await caches.open(CACHE).then((cache) => cache.put(keyOf(request), response.clone())).catch(() => {}); // the disk may be full
   return response;
 }
@@ -72,30 +78,45 @@ async function keepDocument(cache, response) {
   if (isDown(response)) return '';
   const [kept, fresh] = await Promise.all([keptDocument(cache), describe(response)]);
   if (!fresh) {
-    await cache.put(DOUBT, new Response(''));
+    await markInDoubt(cache);
     return 'foreign';
   }
   await Promise.all(fresh.files.map((url) => renew(cache, url)));
   if (kept && kept.version !== fresh.version) await keepWithNamed(cache, new Set(fresh.files), (url) => renew(cache, url));
   const isKept = await hasAll(cache, fresh.files) && await cache.put(ROOT, response).then(() => true, () => false);
-  if (isKept) await cache.delete(DOUBT);
-  else await cache.put(DOUBT, new Response('')).catch(() => cache.delete(ROOT, { ignoreVary: true })); // the disk is full
+  if (isKept) await Promise.all([cache.delete(DOUBT), cache.delete(OUTDATED)]);
+  else await markInDoubt(cache);
   return kept && (kept.version !== fresh.version || kept.sources !== fresh.sources) ? 'changed' : '';
 }
 
 const renewDocument = async (cache) =>
   keepDocument(cache, await fetch(ROOT, { cache: 'no-cache', redirect: 'manual', headers: { accept: 'text/html' } }));
 
+// How long a visit waits for the node before it gets the kept document.
+async function patienceFor(request, cache, kept) {
+  const isReload = request.isReloadNavigation || ['no-cache', 'no-store', 'reload'].includes(request.cache);
+  if (isReload && await cache.match(OUTDATED)) return DOUBT_PATIENCE_MS;
+  if (!kept?.version || new URL(request.url).search) return PATIENCE_MS; // a query may be the end of a proxy's login
+  return isReload ? RELOAD_PATIENCE_MS : 0;
+}
+
+// For lib/version_watch.js, also that of 0.2.0.
+async function answerVersionCheck(request) {
+  const response = await fetch(request);
+  const [served, kept] = await Promise.all([describe(response), caches.match(ROOT, { ignoreVary: true }).then(describe, () => null)]);
+  if (served && kept && served.version !== kept.version) await markOutdated();
+  return response;
+}
+
 async function answerVisit(event) {
   const { request } = event;
   const cache = await caches.open(CACHE);
   const [kept, isInDoubt] = await Promise.all([keptDocument(cache), cache.match(DOUBT)]);
-  const isReload = request.isReloadNavigation || ['no-cache', 'no-store', 'reload'].includes(request.cache);
+  const patienceMs = isInDoubt ? DOUBT_PATIENCE_MS : await patienceFor(request, cache, kept);
   const tell = async (difference) => {
     if (difference) (await self.clients.get(event.resultingClientId))?.postMessage({ document: difference });
   };
-  // A query may be the end of a proxy's login.
-  if (kept?.version && !isInDoubt && !isReload && !new URL(request.url).search) {
+  if (patienceMs === 0) {
     event.waitUntil(renewDocument(cache).then(tell).catch(() => {}));
     return kept.response;
   }
@@ -103,7 +124,7 @@ async function answerVisit(event) {
   const keeping = fresh.then((response) => keepDocument(cache, response.clone())).catch(() => '');
   event.waitUntil(keeping);
   if (!kept) return fresh;
-  const response = await Promise.race([fresh.catch(() => null), after(isInDoubt ? DOUBT_PATIENCE_MS : PATIENCE_MS, null)]);
+  const response = await Promise.race([fresh.catch(() => null), after(patienceMs, null)]);
   if (response && !isDown(response)) return response;
   if (!isInDoubt) event.waitUntil(keeping.then(tell));
   return kept.response;
@@ -111,6 +132,7 @@ async function answerVisit(event) {
 
 self.addEventListener('fetch', (event) => {
   const { method, url } = event.request;
+  if (url === `${ROOT}index.html`) event.respondWith(answerVersionCheck(event.request));
   if (method !== 'GET' || !isOwnFile(url)) return;
   if (keyOf(event.request) !== ROOT) event.respondWith(answer(event.request));
   else event.respondWith(answerVisit(event).catch(() => fetch(event.request))); // the storage may be denied
@@ -118,7 +140,7 @@ self.addEventListener('fetch', (event) => {
 
 // The node may have been upgraded: the file has changed then, or is gone.
 async function renew(cache, url) {
-  if (versionOf(url)) return answer(new Request(url));
+  if (versionOf(url)) return await cache.match(url, { ignoreVary: true }) ?? fetched(new Request(url));
   const response = await fetch(url);
   if (isFile(response)) await cache.put(url, response);
   else if (response.status === 404) await cache.delete(url, { ignoreVary: true });

@@ -110,7 +110,7 @@ function loginSections(options, show) {
   const news = signOn?.problem ? [`Single sign-on failed, and nothing has changed: ${signOn.problem}`]
     : ['Single sign-on is connected. From now on, log in as ', make('bdi', {}, signOn?.connected ?? ''), '.'];
   return [
-    signOn?.offer ? confirmSection(signOn.offer, userId) : null,
+    signOn?.offer ? confirmSection(options.client, signOn.offer, userId) : null,
     signOn && !signOn.offer ? make('section', { class: 'part' }, make('p', { class: 'part-news', role: 'alert' }, ...news)) : null,
     isExternal ? section('Single sign-on', 'You log in through your company’s login, which also manages your password and your roles.') : passwordSection(options),
     user?.hasSecondFactor !== undefined && !isExternal ? ownFactorSection(client, user, factorChanged) : null,

@@ -14,13 +14,14 @@ const TITLE = 'Single sign-on';
 
 /**
  * Has the node set the login's cookie, and returns the provider's URL. The ticket is a secret, and so is in no URL.
+ * @param {import('../raftogram.js').Client} client
  * @param {string} ticket
  * @param {string} [identity] the confirmed one
  * @returns {Promise<string>}
  */
-async function providerUrl(ticket, identity) {
+async function providerUrl(client, ticket, identity) {
   const headers = { 'raftogram-ticket': ticket, ...(identity && { 'raftogram-identity': identity }) };
-  const request = { method: 'POST', headers, signal: AbortSignal.timeout(CALL_OPTIONS.timeoutMs) };
+  const request = { method: 'POST', headers, signal: AbortSignal.timeout(CALL_OPTIONS.timeoutMs + client.slackMs) };
   const { url, error } = await fetch(new URL('../login/connect', import.meta.url), request).then((response) => response.json()).catch(() => ({}));
   if (!url) throw new Error(error || 'The server of this page could not be reached. Try again in a moment.');
   return url;
@@ -34,13 +35,14 @@ function leaveFor(url) {
 }
 
 /**
+ * @param {import('../raftogram.js').Client} client
  * @param {Offer} offer
  * @param {string} userId
  * @returns {HTMLElement}
  */
-export function confirmSection({ ticket, identity, name }, userId) {
+export function confirmSection(client, { ticket, identity, name }, userId) {
   const action = async () => {
-    const url = await providerUrl(ticket, identity);
+    const url = await providerUrl(client, ticket, identity);
     // Other tabs may see this session end before they get the new one. They must not erase their drafts then.
     const session = loadSession();
     if (session) saveSession({ ...session, replacedByUnixMs: Date.now() + TICKET_MS });
@@ -71,7 +73,7 @@ export function connectSection({ client, userId, roles }) {
   const action = async () => {
     const { ticket } = await code.call(client, 'ConnectIdentity', { password: password.control.value }, { wrong: 'The password is wrong.' }) ?? {};
     if (!ticket) return;
-    const url = await providerUrl(ticket);
+    const url = await providerUrl(client, ticket);
     password.control.value = '';
     tabNotes.set('ticket', ticket);
     leaveFor(url);

@@ -2,11 +2,27 @@
 // worker has started it from an outdated document, and then once: in a mixed cluster it would go back and forth.
 import { part } from './dom.js';
 
+const RELOADED_KEY = 'raftogram.reloadedForVersion';
 const CHECK_MS = 10 * 60000;
 const AFTER_FAILOVER_MS = 30000; // the page's node may be restarting while the client uses another
 
 /** @param {string} text */
 const versionIn = (text) => /static-\w+(?=\/)/.exec(text)?.[0];
+
+/**
+ * Notes whether the tab reloads by itself, and returns the previous note. Without storage, any reload may be such a one.
+ * @param {boolean} isAutomatic
+ */
+function noteReload(isAutomatic) {
+  try {
+    const wasAutomatic = sessionStorage.getItem(RELOADED_KEY) !== null;
+    if (isAutomatic) sessionStorage.setItem(RELOADED_KEY, '1');
+    else sessionStorage.removeItem(RELOADED_KEY);
+    return wasAutomatic;
+  } catch {
+    return true;
+  }
+}
 
 /** @param {import('../raftogram.js').Client} client */
 export function watchVersion(client) {
@@ -19,7 +35,7 @@ export function watchVersion(client) {
   async function check(nextMs) {
     dueAtMs = Date.now() + nextMs;
     try {
-      const response = await fetch('index.html', { cache: 'no-cache' }); // a name that the service worker leaves alone
+      const response = await fetch('index.html', { cache: 'no-cache' }); // a name that the service worker does not keep
       const served = versionIn(await response.text());
       if (served) part('upgrade').hidden = served === own;
     } catch {
@@ -27,13 +43,16 @@ export function watchVersion(client) {
     }
   }
 
+  const wasAutomatic = noteReload(false);
   let isUsed = false;
   for (const event of ['pointerdown', 'keydown']) document.addEventListener(event, () => { isUsed = true; }, { capture: true, once: true });
   navigator.serviceWorker?.addEventListener('message', ({ data }) => {
     const [visit] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType('navigation'));
     if (data.document === 'foreign' && client.state !== 'open') window.location.reload(); // to a proxy's login
     if (data.document !== 'changed') return;
-    if (isUsed || visit?.type === 'reload') part('upgrade').hidden = false;
+    const isOffered = isUsed || (visit?.type === 'reload' && wasAutomatic);
+    noteReload(!isOffered);
+    if (isOffered) part('upgrade').hidden = false;
     else window.location.reload();
   });
 

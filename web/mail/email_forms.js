@@ -36,14 +36,15 @@ export function resetRequestForm(client, typed, onDone) {
 
 /**
  * Over HTTP, because the client does not log in while a link is open.
+ * @param {Client} client
  * @param {string} code which ends with its account's id
  * @param {Session} session
  * @returns {Promise<import('../raftogram.js').User | undefined>} that account, if it is logged in here
  */
-async function readOwner(code, session) {
+async function readOwner(client, code, session) {
   if (session?.userId !== code.slice(code.indexOf('.') + 1)) return undefined;
   const headers = { 'content-type': 'application/json', authorization: `Bearer ${session.token}` };
-  return fetch('raftogram.v1.Accounts/WhoAmI', { method: 'POST', headers, body: '{}', signal: AbortSignal.timeout(CALL_OPTIONS.timeoutMs) })
+  return fetch('raftogram.v1.Accounts/WhoAmI', { method: 'POST', headers, body: '{}', signal: AbortSignal.timeout(CALL_OPTIONS.timeoutMs + client.slackMs) })
     .then(async (response) => (await response.json()).user).catch(() => undefined);
 }
 
@@ -58,10 +59,10 @@ export function confirmationForm(client, code, session, onDone) {
   /** @type {import('../raftogram.js').User | undefined} */
   let before;
   const action = async () => {
-    before ??= await readOwner(code, session);
+    before ??= await readOwner(client, code, session);
     const { user } = await client.call('ConfirmEmail', { code }, CALL_OPTIONS).catch(async (error) => {
       if (error.reason === 'EMAIL_TAKEN') throw new Error('This address belongs to another account, or is reserved. Ask an admin.');
-      const now = await readOwner(code, session);
+      const now = await readOwner(client, code, session);
       if (before && now?.isEmailConfirmed && (!before.isEmailConfirmed || before.email !== now.email)) return { user: now };
       if (error.code !== 7 && error.code !== 5) throw error;
       const spent = 'This link has expired or was already used.';

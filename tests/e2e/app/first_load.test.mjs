@@ -171,6 +171,19 @@ test('a kept document gives way to an upgrade, a rollback, another policy and th
   }
 });
 
+test('a reload does not wait for a silent node, and still ends at its version', async (t) => {
+  const [balancer, context] = await Promise.all([startBalancer(t), newContext(t)]);
+  const page = await visit(browser, balancer.url, { context, name: 'Ann' });
+  await until('the kept page', () => page.evaluate(() => caches.match('./').then(Boolean)));
+  let release;
+  const held = new Promise((done) => { release = done; });
+  Object.assign(balancer, { admit: () => held, releaseFor: () => NEW });
+  await page.reload({ waitUntil: 'domcontentloaded' });
+  assert.ok(await page.evaluate(() => performance.getEntriesByType('navigation')[0].responseEnd) < 3000);
+  release();
+  await until('the new version', async () => await versionOf(page).catch(() => '') === NEW);
+});
+
 test('in a mixed cluster the page starts, although its files are first requested from a node that lacks them', async (t) => {
   const [balancer, context] = await Promise.all([startBalancer(t), newContext(t, WITHOUT_WORKER)]);
   const requests = new Map();

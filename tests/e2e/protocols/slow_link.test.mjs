@@ -6,7 +6,7 @@ import WebSocket from 'ws';
 import { connect } from '../../../web/raftogram.js';
 import { until } from '../../integration/lib/cluster.mjs';
 import { SlowLink } from '../lib/slow_link.mjs';
-import { SETUP_CODE, Team } from '../lib/team.mjs';
+import { PASSWORD, SETUP_CODE, Team } from '../lib/team.mjs';
 
 const GENERAL = { channelId: 'general' };
 let team;
@@ -42,13 +42,13 @@ async function dial(t, options = {}, settings = {}) {
   return { client, link, seen };
 }
 
-test('results and large pages are compressed on request, but no small page, credential or search', async (t) => {
+test('results and large pages are compressed on request, but no live page, credential or search', async (t) => {
   for (const compress of [false, true]) {
     const { client, seen } = await dial(t, { compress });
     assert.deepEqual(await client.call('ReadHistory', GENERAL), await root.call('ReadHistory', GENERAL));
     const subscription = client.subscribe('general');
     await until('the first page', () => subscription.cursor >= 100n);
-    const { sequence } = await root.send({ ...GENERAL, text: 'live '.repeat(200) });
+    const { sequence } = await root.send({ ...GENERAL, text: 'live '.repeat(2000) });
     await until('the live message', () => subscription.lastSequence === sequence);
     for (const [method, params] of [['CreateToken', { name: 'a' }], ['SearchMessages', { query: 'Grüße' }]]) {
       const id = method.repeat(100); // which makes any response large enough
@@ -71,6 +71,8 @@ test('frames keep their order, and a damaged or huge one ends the connection', a
     await until('another connection', () => seen.socket !== socket);
     assert.deepEqual(methods.splice(0), ['a', 'b']);
   }
+  await client.call('ReadHistory', GENERAL);
+  assert.equal(seen.compressed, 0, 'it no longer asks for compression');
 });
 
 test('a conditional read sends only a changed result, after all checks', async (t) => {
@@ -109,7 +111,7 @@ test('early reads outlast a refused token', async (t) => {
 });
 
 test('timeouts grow on a link that is slower than they are, and a call outlasts a tunnel', async (t) => {
-  const { client, link } = await dial(t, { connectTimeoutMs: 500, adaptsTimeouts: true }, { roundTripMs: 250, setupRoundTrips: 2 });
+  const { client, link } = await dial(t, { connectTimeoutMs: 350, adaptsTimeouts: true }, { roundTripMs: 250, setupRoundTrips: 2 });
   await until('a connection', () => client.state === 'open');
   await client.call('WhoAmI', {}, { timeoutMs: 100 });
   link.roundTripMs = 0;
@@ -119,4 +121,52 @@ test('timeouts grow on a link that is slower than they are, and a call outlasts 
   await until('the lost request', () => link.bytes.up > up);
   link.leaveTunnel();
   await asked;
+});
+
+test('a login screen reads on the first connection, and the session continues on that of Login', async (t) => {
+  const { client, link } = await dial(t, {
+    readsEarly: true,
+    getToken: async () => {
+      await Promise.all([client.call('GetOrganization'), client.call('GetLoginOptions')]);
+      return (await client.call('Login', { userId: 'root', password: PASSWORD })).token;
+    },
+  });
+  await client.call('WhoAmI');
+  assert.equal(link.requests.length, 2);
+});
+
+test('a read outlasts the connection that waits for a token', async (t) => {
+  const { client, seen } = await dial(t, { readsEarly: true, getToken: () => new Promise(() => {}) });
+  await until('the login', () => client.state === 'login');
+  seen.socket.terminate();
+  await client.call('GetOrganization');
+});
+
+test('invalid options of a request are ignored, and a batch has tags but no compression', async (t) => {
+  const { client, seen } = await dial(t);
+  const { tag } = await client.readIfChanged('ReadHistory', GENERAL, '');
+  const values = [tag, true, null, 1e30, [], {}, '\0'.repeat(24)];
+  const answered = new Promise((done) => { seen.socket.on('message', (data) => String(data).startsWith('[') && done(JSON.parse(data))); });
+  seen.socket.send(JSON.stringify(values.map((value, i) => ({ jsonrpc: '2.0', id: `b${i}`, method: 'ReadHistory', params: GENERAL, compress: value, ifNoneMatch: value }))));
+  assert.deepEqual((await answered).filter(({ result }) => !result).map(({ id, unchanged }) => [id, unchanged]), [['b0', true]]);
+});
+
+test('an election between hello and Authenticate is reported', async (t) => {
+  const three = await Team.start(3);
+  t.after(() => three.stop());
+  const witness = connect(three.url, { WebSocket, followPeers: false });
+  three.clients.push(witness);
+  const { token } = await witness.register({ code: SETUP_CODE, userId: 'root', password: PASSWORD });
+  await witness.call('WhoAmI');
+  const others = three.cluster.nodes.filter(({ id }) => id !== witness.hello.nodeId).map(({ process }) => process);
+  await Promise.all(others.map((other) => other.pause()));
+  await until('no quorum', () => !witness.leader.hasQuorum);
+  const getToken = async () => {
+    for (const other of others) other.resume();
+    await until('a quorum', () => witness.leader.hasQuorum);
+    return token;
+  };
+  const client = connect(witness.url, { WebSocket, followPeers: false, getToken });
+  three.clients.push(client);
+  await until('the notification', () => client.leader?.hasQuorum);
 });
