@@ -15,6 +15,7 @@ export class ClusterState {
   #failures = Infinity; // connections that ended or failed since a node reported no quorum
   #isRejected = false; // why the client waits for a token
   #isLoggingIn = false;
+  #isFirstAttempt = true;
   #good = null; // last text of a good state
 
   constructor({ client }) {
@@ -23,6 +24,7 @@ export class ClusterState {
       // A node without a quorum cannot check a session, so the client never gets as far as `leader`.
       if (state === 'waiting') this.#failures = reason && !client.hello.hasQuorum ? 1 : this.#failures + 1;
       if (state !== 'connecting') this.#isLoggingIn = state === 'login';
+      if (state !== 'connecting') this.#isFirstAttempt = false;
       if (state === 'login') this.#isRejected = reason !== 'TOKEN_MISSING';
     });
     for (const event of ['state', 'leader']) client.on(event, () => this.#update());
@@ -39,8 +41,9 @@ export class ClusterState {
   }
 
   #facts() {
-    const { hello, leader } = this.#client;
-    if (this.#shown === 'starting') return { level: 'wait', line: 'Connecting…', detail: '' };
+    const { hello, leader, state } = this.#client;
+    const hasToken = this.#shown === 'login' && state !== 'login';
+    if (this.#shown === 'starting' || hasToken) return { level: 'wait', line: 'Connecting…', detail: '' };
     if (this.#shown === 'login') return { level: 'wait', line: 'Not logged in', detail: this.#isRejected ? 'the token was rejected' : '' };
     if (this.#shown === 'lost') {
       return { level: 'bad', line: hello ? 'Reconnecting…' : 'Connecting…', detail: 'no server responds' };
@@ -56,6 +59,7 @@ export class ClusterState {
   // The first failure is the end of the open connection; then the client tries each node.
   #now() {
     const { state, leader, nodes } = this.#client;
+    if (this.#isFirstAttempt) return 'starting';
     // The connection that tries a token is part of the login, however long it takes.
     if (state === 'login' || (state === 'connecting' && this.#isLoggingIn)) return 'login';
     if (state === 'open' && leader) this.#failures = leader.hasQuorum ? Infinity : 0;

@@ -30,7 +30,7 @@ test('waiting for a login is no outage, nor is a rejected token', () => {
   assert.match(clusterState.description.detail, /rejected/);
 });
 
-test('a slow connection that tries a token is no outage, but a failed one is', (t) => {
+test('a slow first connection is no outage, nor is one that tries a token, but a failed one is', (t) => {
   const timers = [];
   t.mock.method(globalThis, 'setTimeout', (action) => timers.push(action));
   const client = Object.assign(new EventEmitter(), { nodes: ['a'], leader: null });
@@ -41,5 +41,7 @@ test('a slow connection that tries a token is no outage, but a failed one is', (
     for (const action of timers.splice(0)) action();
     return clusterState.shown;
   };
-  assert.deepEqual(['login', 'connecting', 'waiting'].map(shownAfter), ['login', 'login', 'lost']);
+  assert.deepEqual(['connecting', 'login', 'connecting'].map(shownAfter), ['starting', 'login', 'login']);
+  assert.equal(clusterState.description.sign, 'Connecting…');
+  assert.equal(shownAfter('waiting'), 'lost');
 });
