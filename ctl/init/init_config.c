@@ -100,6 +100,31 @@ static void append_acme(const struct init_cluster *cluster, const struct init_no
     }
 }
 
+static bool is_domain(const struct init_host *host)
+{
+    return host->family == AF_UNSPEC && strchr(host->text, '.') != NULL;
+}
+
+/* The same for every node. Apple accepts only a contact at a domain. */
+static const struct init_host *contact_host(const struct init_cluster *cluster)
+{
+    for (size_t i = 0; i < cluster->san_count; i++) {
+        if (is_domain(&cluster->sans[i])) {
+            return &cluster->sans[i];
+        }
+    }
+    return &cluster->nodes[0].host;
+}
+
+static void append_push(const struct init_cluster *cluster, struct buf *out)
+{
+    if (cluster->acme.is_on) {
+        buf_printf(out, "push:\n  contact: \"mailto:%s\"\n", cluster->acme.contact);
+    } else {
+        buf_printf(out, "push:\n  contact: \"https://%s\"\n", contact_host(cluster)->in_url);
+    }
+}
+
 static void append_roles(struct buf *out)
 {
     buf_append_text(out, "  roles: # the same on every node\n");
@@ -138,9 +163,7 @@ void init_config_append(const struct init_cluster *cluster, const struct init_no
     buf_append_text(out, "webhooks:\n  max_incoming_per_user: 500\n  max_outgoing_per_user: 100\n");
     buf_append_text(out, "search:\n  enabled: true\nmcp:\n  enabled: true\n");
     buf_append_text(out, "slack:\n  enabled: true\n");
-    if (cluster->acme.is_on) {
-        buf_printf(out, "push:\n  contact: \"mailto:%s\"\n", cluster->acme.contact);
-    }
+    append_push(cluster, out);
     buf_append_text(out, "tls:\n");
     buf_printf(out, "  cert_file: %s/" INIT_SERVER_CERT_FILE "\n", folder);
     buf_printf(out, "  key_file: %s/" INIT_SERVER_KEY_FILE "\n", folder);

@@ -34,7 +34,8 @@ async function written(...nodes) {
 test('a new node gets the settings, comments and files that were added by hand, and loses what was removed', async () => {
   const { path, read, edit, add } = await written('a=h');
   edit('a', (text) => `${text.replace('slack:\n  enabled: true\n', '').replace('  accounts:\n', '  jwt: {keys_dir: /etc/raftogram/jwt.d}\n$&')}${MAIL}`);
-  appendFileSync(path('a'), 'log: {level: warn}\naudit: {file: /var/log/raftogram/audit}\npush: {ca_file: /etc/ssl/office.pem}\n');
+  appendFileSync(path('a'), 'log: {level: warn}\naudit: {file: /var/log/raftogram/audit}\n');
+  edit('a', (text) => `${text.replace(/^push:\n.*\n/m, '')}push: {ca_file: /etc/ssl/office.pem}\n`);
   writeFileSync(path('a/mail-credentials'), 'chat:secret\n');
   mkdirSync(path('a/jwt.d'));
   writeFileSync(path('a/jwt.d/2031.pem'), 'a key');
@@ -45,7 +46,7 @@ test('a new node gets the settings, comments and files that were added by hand, 
   assert.doesNotMatch(read('b'), /slack|audit|setup_code|peers/);
   assert.deepEqual([read('b/mail-credentials'), read('b/jwt.d/2031.pem')], ['chat:secret\n', 'a key']);
   assert.equal(statSync(path('b/mail-credentials')).mode & 0o077, 0);
-  assert.deepEqual(stdout.match(/^\w+\.\w+(?=: )/gm), ['audit.file', 'push.ca_file']);
+  assert.deepEqual(stdout.match(/^\w+\.\w+(?=: )/gm), ['push.ca_file', 'audit.file']);
 
   assert.equal((await add(['-in-place', '-san', 'chat.example.org', 'c=j'])).stderr, '');
   assert.match(read('c'), /- "chat\.example\.org"[^]*credentials_file: \.\/mail-credentials/);
@@ -70,7 +71,7 @@ test('the way in which a file was saved makes no difference', async () => {
     wide: (text) => Buffer.from(`\ufeff${text}`, 'utf16le'),
     indented: (text) => `---\n${text.replace(/^(?=.)/gm, '  ')}...\n`,
     anchors: (text) => text.replace('search:\n  enabled: true\nmcp:\n  enabled: true', 'search: &on {enabled: true}\nmcp: *on')
-      .replace('public_url: ', '$&&url ').replace(/$/, 'push:\n  contact: *url'),
+      .replace('public_url: ', '$&&url ').replace(/^push:\n.*\n/m, '').replace(/$/, 'push:\n  contact: *url'),
     flow: () => JSON.stringify({
       mail: { url: 'smtp://127.0.0.1:1', from: '"Søren, \\ #1" <chat@example.com>', credentials_file: '/etc/raftogram/mail-credentials' },
       http: { public_url: 'https://chat.example.com/' },

@@ -60,6 +60,14 @@ describe('a cluster from init', () => {
   });
   after(() => cluster?.stop());
 
+  // A node contacts a push service only for a subscription, and there is none.
+  test('push is on, with the same contact on every node', async () => {
+    for (const node of cluster.nodes) {
+      assert.match(readFileSync(join(scratch, 'cluster', node.nodeId, 'raftogram.yaml'), 'utf8'), /^push:\n {2}contact: "https:\/\/chat\.example\.com"$/m);
+      assert.ok((await cluster.call(node, 'Push/GetPushKey', {}, admin)).json.publicKey);
+    }
+  });
+
   test('the first admin invites a member, who sends on every node and cannot manage users', async () => {
     await asAdmin('create', 'general');
     const { json: { code } } = await cluster.call(cluster.nodes[0], 'Accounts/CreateInvite', { roles: ['member'] }, admin);

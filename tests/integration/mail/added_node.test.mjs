@@ -39,7 +39,8 @@ describe('nodes that are added to a cluster with mail', needsRelay(), () => {
     const first = JSON.parse((await ctl(['init', '-in-place', '-o', 'json', directory, ...await operands({ node1: '127.0.0.1' })])).stdout);
     writeFileSync(join(directory, 'node1/mail-credentials'), 'chat:secret\n', { mode: 0o600 });
     writeFileSync(join(directory, 'node1/tls/relay.pem'), readFileSync(authority.cert));
-    appendFileSync(configOf('node1'), `${HTTP_SECTION}push: {contact: "${CONTACT}"}\n` + relay.section({ credentials_file: 'mail-credentials', ca_file: './tls/relay.pem', delay: '1s' }));
+    writeFileSync(configOf('node1'), readFileSync(configOf('node1'), 'utf8').replace(/(?<=^push:\n {2}contact: ")[^"]*/m, CONTACT));
+    appendFileSync(configOf('node1'), HTTP_SECTION + relay.section({ credentials_file: 'mail-credentials', ca_file: './tls/relay.pem', delay: '1s' }));
     run(first.nodes);
     await cluster.ready(first.nodes[0]);
     ({ token: admin } = await call('Accounts/Register', { code: first.setupUrl.split('=')[1], userId: 'ann', password: PASSWORD }));
