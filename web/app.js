@@ -55,6 +55,9 @@ import { setTheme, startThemeSwitch } from './shell/theme_switch.js';
 import { startTitle } from './shell/title.js';
 import { afterChange, flush, follow } from './store/effects.js';
 import { restore, session, store, tab } from './store/state.js';
+import { startActions } from './shell/action_kinds.js';
+import { startAlerts } from './shell/alerts.js';
+import { startInvitation } from './shell/notice_invitation.js';
 
 export { memory, restore, store };
 
@@ -423,7 +426,9 @@ document.addEventListener('click', (event) => {
 /** @typedef {typeof parts} Parts */
 const parts = {
   client, login, health, panel, person, people, channels, conversations, attention, sidebar, timeline, composer, outbox, outboxView, search, goTo, openSearchBox,
+  noticeSettings,
 };
+for (const start of [startActions, startAlerts, startInvitation]) start(parts);
 for (const start of [startNavigation, startOpenChannel, startTitle, startClusterBanner, startNotifying, startKeys, startThemeSwitch, startFileCache]) start(parts);
 afterChange(() => tab.connection.shown, () => outboxView.render());
 timeline.addEventListener('messages', ({ detail }) => { if (detail.some(({ isImported }) => isImported)) channels.suspectImport(); });

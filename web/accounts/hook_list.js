@@ -5,6 +5,7 @@ import { make, setText } from '../lib/dom.js';
 import { plural } from '../lib/format.js';
 import { CALL_OPTIONS, button, describe, field, input } from '../lib/forms.js';
 import { askAndDo } from '../lib/question.js';
+import { whenConnected } from '../lib/connection.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Hook} Hook */
@@ -61,8 +62,8 @@ export class HookList {
     const { channelId } = this.#owner;
     clearTimeout(this.#timer);
     try {
-      const channel = channelId ? (await this.#client.call('ListChannels', { prefix: channelId, limit: 1 }, CALL_OPTIONS)).channels[0] : undefined;
-      const { hooks } = await this.#client.call('ListHooks', { ...this.#owner, limit: HOOKS_MAX }, CALL_OPTIONS);
+      const channel = channelId ? (await whenConnected(this.#status, () => this.#client.call('ListChannels', { prefix: channelId, limit: 1 }, CALL_OPTIONS))).channels[0] : undefined;
+      const { hooks } = await whenConnected(this.#status, () => this.#client.call('ListHooks', { ...this.#owner, limit: HOOKS_MAX }, CALL_OPTIONS));
       if (round === this.#round) this.#show(hooks, channel && channel.channelId === channelId ? Number(channel.lastSequence) : undefined);
     } catch (error) {
       if (round === this.#round) setText(this.#status, `The list could not be loaded. ${describe(error)}`);

@@ -48,6 +48,7 @@ function revoke(client, token) {
 /** @param {string} [subject] whose data to erase; everybody's if absent */
 async function erase(subject) {
   memory.erase(subject);
+  showBadge(0);
   tabNotes.set('erased', 'yes');
   window.history.replaceState(null, '', window.location.pathname); // the fragment names a channel
   await Promise.all([OutboxStore.erase(subject), forgetRegistration(), eraseShares(subject !== undefined)]); // the tab may be closed before it reloads

@@ -1,8 +1,8 @@
 // Sets the user's status and "do not disturb".
-import { directory } from '../people/directory.js';
 import { make } from '../lib/dom.js';
-import { CALL_OPTIONS, button, field, form, input, select } from '../lib/forms.js';
+import { button, field, form, input, select } from '../lib/forms.js';
 import { statusOf, untilText } from '../people/status.js';
+import { actions } from '../store/actions.js';
 
 const TEXT_BYTES_MAX = 256;
 const HOUR_MS = 3600000;
@@ -28,10 +28,10 @@ const ENDS = [
 ];
 
 /**
- * @param {{client: import('../raftogram.js').Client, userId: string, onProfileChange: () => void}} options
+ * @param {{userId: string, onProfileChange: () => void}} options
  * @returns {HTMLElement}
  */
-export function statusSection({ client, userId, onProfileChange }) {
+export function statusSection({ userId, onProfileChange }) {
   const text = input('status-text', { autocomplete: 'off', dir: 'auto', placeholder: 'On holiday' }, { bytesMax: TEXT_BYTES_MAX });
   const quiet = make('input', { id: 'status-quiet', type: 'checkbox' });
   const end = select('status-end', []);
@@ -48,9 +48,10 @@ export function statusSection({ client, userId, onProfileChange }) {
   const action = async () => {
     const status = { text: text.value.trim(), isQuiet: quiet.checked, untilUnixMs: ends[end.selectedIndex][1]() };
     const isSet = status.text !== '' || status.isQuiet;
-    directory.learn([(await client.call('SetStatus', isSet ? status : {}, CALL_OPTIONS)).user]);
+    const isStored = await actions.submit('status', userId, isSet ? status : {});
     onProfileChange();
     fill();
+    if (!isStored) return 'Others will see this once you are connected.';
     return isSet ? 'Saved.' : 'You have no status.';
   };
   const clear = button('Clear', () => {

@@ -5,6 +5,7 @@ import { plural } from '../lib/format.js';
 import { CALL_OPTIONS, button, describe, field, form, input, secret, select } from '../lib/forms.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { DAY_MS, timeText } from '../lib/times.js';
+import { whenConnected } from '../lib/connection.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Token} Token */
@@ -40,7 +41,7 @@ export class TokenList {
 
   async load() {
     try {
-      const { tokens } = await this.#client.call('ListTokens', { userId: this.#userId }, CALL_OPTIONS);
+      const { tokens } = await whenConnected(this.#status, () => this.#client.call('ListTokens', { userId: this.#userId }, CALL_OPTIONS));
       const shown = tokens.filter(({ kind }) => kind === this.#kind).reverse().sort((a, b) => Number(b.isCurrent) - Number(a.isCurrent));
       this.#list.replaceChildren(...shown.map((token) => this.#row(token)));
       setText(this.#status, shown.length === 0 ? `No ${KINDS[this.#kind].noun}s.` : '');

@@ -9,6 +9,7 @@ import { nameElement, nameText } from '../people/names.js';
 import { askAndDo } from '../lib/question.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { timeText } from '../lib/times.js';
+import { whenConnected } from '../lib/connection.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Methods['ListHandovers'][1]} Listing */
@@ -60,7 +61,7 @@ export class Handovers {
 
   async #load() {
     try {
-      const { channels, hiddenChannelCount, botTokens, hasMore } = await this.#client.call('ListHandovers', { userId: this.#userId }, CALL_OPTIONS);
+      const { channels, hiddenChannelCount, botTokens, hasMore } = await whenConnected(this.#channels.status, () => this.#client.call('ListHandovers', { userId: this.#userId }, CALL_OPTIONS));
       const hidden = hiddenChannelCount > 0 ? `${plural(hiddenChannelCount, 'channel needs', 'channels need')} an admin with the permission to manage conversations.` : '';
       this.#channels.list.replaceChildren(...channels.map((channel) => this.#channelRow(channel)));
       setText(this.#channels.status, hidden || (channels.length === 0 ? 'No channels.' : hasMore ? MORE : ''));

@@ -8,6 +8,7 @@ import { make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, copyButton, describe, field, form, input } from '../lib/forms.js';
 import { avatar, nameElement, nameText } from '../people/names.js';
 import { section } from '../lib/tabbed_dialog.js';
+import { whenConnected } from '../lib/connection.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').User} User */
@@ -124,7 +125,7 @@ export function appsSection(admin, show, { onBack, onChoose }) {
     if (bot) onChoose(bot);
     else setText(status, 'That account could not be loaded. Try again.');
   };
-  admin.client.call('ListCommands', { withApps: true }, CALL_OPTIONS).then(({ commands, apps }) => {
+  whenConnected(status, () => admin.client.call('ListCommands', { withApps: true }, CALL_OPTIONS)).then(({ commands, apps }) => {
     const botIds = apps?.botIds ?? [];
     for (const botId of botIds) {
       const choice = button('', () => choose(botId), 'row-button');
@@ -146,7 +147,7 @@ export function appsSection(admin, show, { onBack, onChoose }) {
  */
 export function appSections(client, botId) {
   const content = make('div', {}, make('p', { class: 'part-note', role: 'status' }, 'Loading…'));
-  client.call('ListCommands', {}, CALL_OPTIONS).then(({ commands }) => {
+  whenConnected(content.firstChild, () => client.call('ListCommands', {}, CALL_OPTIONS)).then(({ commands }) => {
     const editor = commandEditor(commands.filter((command) => command.botId === botId));
     const action = () => client.call('SetCommands', { botId, commands: editor.read() }, CALL_OPTIONS).then(() => 'Saved.');
     content.replaceChildren(form({ id: 'commands-form', submit: 'Save commands', action, look: '' }, editor.element));

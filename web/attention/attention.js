@@ -9,8 +9,9 @@ import { isGuest } from '../guests/guests.js';
 import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
 import { ThreadCount } from './thread_count.js';
-import { afterChange, follow, signal, watch } from '../store/effects.js';
+import { afterChange, derive, follow, signal, watch } from '../store/effects.js';
 import { place, session, slices, tab } from '../store/state.js';
+import { actions } from '../store/actions.js';
 
 /** @typedef {import('../raftogram.js').Channel & {isJoined?: boolean}} Channel */
 /**
@@ -29,7 +30,6 @@ const sheet = ['../lib/dialogs.css', '../search/search_panel.css', './attention.
 const withPanel = onDemand(() => import('./list_panel.js'), { sheet });
 const withBrowser = onDemand(() => import('./channel_browser.js'), { sheet });
 const withWarnings = onDemand(() => import('./mention_warnings.js'), { sheet });
-const withInboxMarks = onDemand(() => import('./inbox_marks.js'));
 const withFirstVisit = onDemand(() => import('./first_visit.js'), { isOptional: true });
 
 const REFRESH_MS = 60000; // the cluster announces neither preferences nor pins
@@ -42,7 +42,12 @@ export class Attention {
   preferences = slices.preferences;
   #isRefused = signal(false);
   #writes = 0; // a list that was asked for before a write is out of date
-  #pendingWrites = 0;
+  #savedTimes = derive(() => {
+    const times = new Map([...this.preferences].filter(([key]) => key.startsWith(SAVED)));
+    for (const { key, args } of actions.all('save')) times.set(key, args.value);
+    return new Map([...times].filter(([, value]) => value !== ''));
+  });
+
   /** @type {import('./list_panel.js').ListPanel | undefined} */
   #panel;
   /** @type {import('./mention_warnings.js').MentionWarnings | undefined} */
@@ -56,7 +61,7 @@ export class Attention {
     const threadCount = new ThreadCount(client);
     timeline.addEventListener('thread', () => { tab.threadChanges += 1; });
     timeline.rows.flagsOf = (sequence) =>
-      (this.isOn ? { isPinned: place.pins.has(sequence), isSaved: this.preferences.has(this.#savedKey(sequence)) } : null);
+      (this.isOn ? { isPinned: this.#isPinned(sequence), isSaved: this.savedTimes.has(this.#savedKey(sequence)) } : null);
     /** @type {(id: string, action: () => unknown) => void} */
     const on = (id, action) => part(id).addEventListener('click', action);
     for (const list of /** @type {const} */ (['inbox', 'threads', 'saved'])) on(`${list}-button`, () => this.#toggleList(list));
@@ -75,9 +80,9 @@ export class Attention {
       this.#loadPins();
     });
     follow(() => this.#show());
-    afterChange(() => [this.isOn, place.pins, this.#saved], () => timeline.redraw());
+    afterChange(() => [this.isOn, place.pins, actions.all('pin'), this.#saved], () => timeline.redraw());
     watch(() => (this.isOn && channels.hasListedJoined && !tab.isLocked ? this.threadsState : ''), (state) => threadCount.follow(state));
-    afterChange(() => [this.threadsState, this.preferences.version, channels.statesVersion], () => this.#panel?.follow());
+    afterChange(() => [this.threadsState, this.savedTimes, channels.statesVersion], () => this.#panel?.follow());
     watch((hasStarted) => hasStarted || this.isCurrent, () => this.#startVisit(), false);
   }
 
@@ -101,12 +106,16 @@ export class Attention {
     const writes = this.#writes;
     try {
       const { preferences } = await client.call('ListPreferences', {}, CALL_OPTIONS);
-      if (writes === this.#writes) this.preferences.replace(preferences.map(({ key, value }) => [key, value]));
+      if (writes !== this.#writes) {
+        this.refresh();
+        return;
+      }
+      this.preferences.replace(preferences.map(({ key, value }) => [key, value]));
       tab.hasPreferences = true;
       if (!this.preferences.has('web.visit')) await this.prefer('web.visit', 'first');
       this.#isRefused.value = false;
       const theme = this.preferences.get('web.theme');
-      if (this.#pendingWrites === 0 && (theme === 'light' || theme === 'dark')) onTheme(theme);
+      if (!actions.get('theme', '') && (theme === 'light' || theme === 'dark')) onTheme(theme);
     } catch (/** @type {any} */ error) {
       if (error.reason === 'MEMBER_TOO_OLD' || (!isPassing(error) && !this.preferences.has('web.visit'))) this.#isRefused.value = true;
     }
@@ -121,12 +130,10 @@ export class Attention {
    */
   async prefer(key, value) {
     this.#writes += 1;
-    this.#pendingWrites += 1;
     try {
       await this.parts.client.call('SetPreference', { key, value }, CALL_OPTIONS);
     } finally {
       this.#writes += 1;
-      this.#pendingWrites -= 1;
     }
     this.preferences.set(key, value || undefined);
   }
@@ -149,7 +156,7 @@ export class Attention {
   #show() {
     part('places').hidden = !this.isOn;
     part('browse-button').hidden = !this.isOn || isGuest();
-    for (const [list, count] of Object.entries({ inbox: session.inboxUnread, threads: tab.isLocked ? 0 : session.threadsUnread })) {
+    for (const [list, count] of Object.entries({ inbox: actions.get('readInbox', '')?.isDeferred ? 0 : session.inboxUnread, threads: tab.isLocked ? 0 : session.threadsUnread })) {
       part(`${list}-count`).hidden = count === 0;
       setText(part(`${list}-count`), count > 99 ? '99+' : String(count));
     }
@@ -163,7 +170,11 @@ export class Attention {
     if (isDue) withFirstVisit(({ firstVisit }) => firstVisit(this));
   }
 
-  get #isPreview() { return this.isOn && this.#channel?.isJoined === false && !this.#channel.isPrivate && !this.#channel.isArchived; }
+  get #isPreview() {
+    const channel = this.#channel;
+    if (!this.isOn || !channel || channel.isPrivate || channel.isArchived) return false;
+    return (this.parts.channels.deferred.get(channel.channelId) ?? channel.isJoined) === false;
+  }
 
   clear() { this.#panel?.clear(); }
 
@@ -186,18 +197,12 @@ export class Attention {
   threadChanged(channelId, root) { this.parts.timeline.refreshThread(Number(root), channelId); }
 
   readInbox() {
-    const { client, channels } = this.parts;
-    if (channels.inbox.unread === 0) return;
-    withInboxMarks(({ readInbox }) => this.attempt('The inbox was not marked as read', () => readInbox(client, CALL_OPTIONS, (mark) => {
-      if (mark.rootSequence) this.threadChanged(mark.channelId, mark.rootSequence);
-    })));
+    const untilMs = (!tab.isConnected && tab.disconnectedAtMs) || Date.now(); // the user knows of no later item
+    if (session.inboxUnread > 0) this.attempt('The inbox was not marked as read', () => actions.submit('readInbox', '', { untilMs }));
   }
 
   /** @param {string} channelId */
-  async join(channelId) {
-    const { channel } = await this.parts.client.call('JoinChannel', { channelId }, CALL_OPTIONS);
-    this.parts.channels.add(channel, true);
-  }
+  join(channelId) { return actions.submit('listed', channelId, { channelId, isListed: true }); }
 
   #joinOpen() {
     const channelId = this.#channel?.channelId ?? '';
@@ -210,17 +215,8 @@ export class Attention {
    * @param {string} [level] all, mentions or none
    */
   setLevel(channelId, level) {
-    const levels = memory.accountLevels;
-    const before = memory.noticeLevelIn(channelId);
-    if (levels) levels.set(channelId, level ?? 'mentions');
+    if (memory.accountLevels) this.attempt('The setting was not stored', () => actions.submit('level', channelId, { channelId, level: level ?? 'mentions' }));
     else memory.setNoticeLevelIn(channelId, level);
-    if (!levels) return;
-    const { changingLevels } = this.parts.channels;
-    const call = this.attempt('The setting was not stored', () => this.keepSettings(channelId).catch((error) => {
-      levels.set(channelId, before);
-      throw error;
-    })).then(() => { if (changingLevels.get(channelId) === call) changingLevels.delete(channelId); });
-    changingLevels.set(channelId, call);
   }
 
   /** @param {string} channelId */
@@ -229,14 +225,17 @@ export class Attention {
   }
 
   /** @param {string} theme */
-  keepTheme(theme) { if (this.isOn) this.attempt('The theme was not stored', () => this.prefer('web.theme', theme)); }
+  keepTheme(theme) { if (this.isOn) this.attempt('The theme was not stored', () => actions.submit('theme', '', { theme })); }
 
   /** @param {number} sequence */
   #savedKey(sequence) { return `${SAVED}${sequence}/${this.parts.timeline.channelId}`; }
 
+  /** The preferences of the saved messages, with the pending changes. */
+  get savedTimes() { return this.#savedTimes.value; }
+
   get #saved() {
-    return [...this.preferences].flatMap(([key, value]) => {
-      const [, place, channelId] = /^(\d+\/)(.+)$/s.exec(key.startsWith(SAVED) ? key.slice(SAVED.length) : '') ?? [];
+    return [...this.savedTimes].flatMap(([key, value]) => {
+      const [, place, channelId] = /^(\d+\/)(.+)$/s.exec(key.slice(SAVED.length)) ?? [];
       return channelId ? [{ key, value, place, channelId }] : [];
     });
   }
@@ -259,19 +258,20 @@ export class Attention {
    * @param {number} sequence in the open channel
    */
   toggle(flag, sequence) {
-    const { client, timeline } = this.parts;
     const key = this.#savedKey(sequence);
     return this.attempt('That was not stored', async () => {
-      if (flag === 'pin') {
-        await client.call('SetPinned', { channelId: timeline.channelId ?? '', sequence, isPinned: !place.pins.has(sequence) }, CALL_OPTIONS);
-        await this.#loadPins();
-        return;
-      }
-      const isFull = [...this.preferences.keys()].filter((other) => other.startsWith(SAVED)).length >= SAVED_MAX;
-      if (isFull && !this.preferences.has(key)) throw new Error(`you can save ${SAVED_MAX} messages. Remove one first`);
-      await this.prefer(key, this.preferences.has(key) ? '' : String(Date.now()));
+      if (flag === 'pin') return this.setPinned(sequence, !this.#isPinned(sequence));
+      const isSaved = this.savedTimes.has(key);
+      if (!isSaved && this.savedTimes.size >= SAVED_MAX) throw new Error(`you can save ${SAVED_MAX} messages. Remove one first`);
+      return actions.submit('save', key, { value: isSaved ? '' : String(Date.now()) });
     });
   }
+
+  /** @type {(sequence: number) => boolean} */
+  #isPinned(sequence) { return actions.get('pin', `${sequence}/${place.channelId}`)?.args.isPinned ?? place.pins.has(sequence); }
+
+  /** @type {(sequence: number, isPinned: boolean) => Promise<boolean>} In the open channel. */
+  setPinned(sequence, isPinned) { return actions.submit('pin', `${sequence}/${place.channelId}`, { channelId: place.channelId, sequence, isPinned }); }
 
   async #loadPins() { if (this.isOn) await this.listPins().catch(() => {}); } // the panel shows the error
 

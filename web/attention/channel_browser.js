@@ -7,6 +7,7 @@ import { CALL_OPTIONS, button, describe } from '../lib/forms.js';
 import { skeletons } from '../lib/lookalike.js';
 import { plainText } from '../markup/markdown.js';
 import { signOf, titleOf } from '../people/channel_names.js';
+import { whenConnected } from '../lib/connection.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 
@@ -72,7 +73,7 @@ class ChannelBrowser {
     this.#more.hidden = count === 0;
     try {
       for (let pages = 0; hasMore && pages < PAGES_MAX && this.#list.children.length < count + ROWS_WANTED; pages += 1) {
-        const page = await this.#attention.parts.client.call('ListChannels', { query, afterChannelId: this.#after, limit: PAGE }, CALL_OPTIONS);
+        const page = await whenConnected(this.#status, () => this.#attention.parts.client.call('ListChannels', { query, afterChannelId: this.#after, limit: PAGE }, CALL_OPTIONS));
         if (round !== this.#round || !this.#dialog.open) return;
         this.#list.append(...page.channels.filter((channel) => this.#isWanted(channel, wordsOf(others.join(' ')))).map((channel) => this.#rowOf(channel)));
         this.#after = page.channels.at(-1)?.channelId ?? this.#after;
@@ -131,7 +132,7 @@ class ChannelBrowser {
     const joined = make('span', { class: 'tag is-good' }, 'Joined');
     const join = button('Join', async () => {
       try {
-        await this.#attention.join(channelId);
+        if (!await this.#attention.join(channelId)) channels.add(channel); // the sidebar needs its name
         open.focus();
         join.replaceWith(joined);
         showFacts(channels.get(channelId)?.joinedCount ?? joinedCount);

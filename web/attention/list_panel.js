@@ -6,6 +6,7 @@ import { Panel } from '../lib/panel.js';
 import { ChannelCache } from './channel_cache.js';
 import { rowOf } from './list_row.js';
 import { LISTS } from './lists.js';
+import { whenConnected } from '../lib/connection.js';
 
 /** @typedef {keyof typeof LISTS} Name */
 /** @typedef {import('./lists.js').Item} Item */
@@ -121,7 +122,8 @@ export class ListPanel {
     this.#state = this.#stateNow;
     try {
       const options = { limit: this.#limit, unreadOnly: this.#unreadOnly.checked, cache: this.#cache };
-      const { items, hasMore, isStale, remark } = await this.#list.load(this.#attention, options);
+      const { items, hasMore, isStale, remark } = await whenConnected(this.#status, async () =>
+        (round === this.#round ? this.#list.load(this.#attention, options) : { items: [], hasMore: false, isStale: false, remark: '' }));
       await this.#attention.parts.channels.learn(items.flatMap(({ hit }) => hit?.channelId ?? []));
       if (round !== this.#round) return;
       if (isStale) this.#state = '';
@@ -164,8 +166,13 @@ export class ListPanel {
 
   /** @param {Item} item */
   #rowOf(item) {
-    return rowOf(item, this.#attention.parts.channels, (action) => {
-      action().then(() => this.#load(), (error) => setText(this.#status, describe(error)));
+    const row = rowOf(item, this.#attention.parts.channels, (action) => {
+      action().then((isStored) => {
+        if (isStored) return this.#load();
+        this.#body.focus({ preventScroll: true });
+        return row.remove(); // until the list is loaded again
+      }, (error) => setText(this.#status, describe(error)));
     });
+    return row;
   }
 }

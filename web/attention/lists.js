@@ -7,6 +7,7 @@ import { Transcript } from '../messages/transcript.js';
 import { SAVED } from './attention.js';
 import { cardsOf, marksOf } from './inbox_cards.js';
 import { GONE } from './list_row.js';
+import { actions, followThread, markRead } from '../store/actions.js';
 
 /** @typedef {import('./attention.js').Attention} Attention */
 /**
@@ -17,7 +18,7 @@ import { GONE } from './list_row.js';
  * @property {string} [href] if not that of the hit
  * @property {string} note
  * @property {boolean} [isUnread]
- * @property {[label: string, run: () => Promise<unknown>]} [action]
+ * @property {[label: string, run: () => Promise<unknown>]} [action] resolves to false if it is deferred
  */
 /** @typedef {import('./channel_cache.js').ChannelCache<Promise<Item['hit']>>} Cache lasts while the panel is open */
 /**
@@ -80,9 +81,10 @@ function inboxItem(attention, card, counts) {
   const count = Number(counts?.unread ?? unread.filter(({ message }) => message.threadSequence).length);
   const state = !isUnread ? counts && plural(Number(counts.replyCount), 'reply', 'replies') : count > 0 ? newReplies(count) : 'New';
   const reason = isThread && shown.reason === 'REPLY' ? '' : REASONS[shown.reason];
-  async function markRead() {
-    for (const mark of marksOf(card)) await attention.parts.client.call('MarkRead', mark, CALL_OPTIONS);
-    if (isThread) attention.threadChanged(channelId, sequence);
+  async function read() {
+    const isStored = (await Promise.all(marksOf(card).map(markRead))).every(Boolean);
+    if (isStored && isThread) attention.threadChanged(channelId, sequence);
+    return isStored;
   }
   // A thread opens at what is new. Its first message, though, is read only in the channel.
   const isInChannel = !isThread || unread.at(-1)?.message.sequence === sequence;
@@ -93,7 +95,7 @@ function inboxItem(attention, card, counts) {
     href: isInChannel ? messageHash(channelId, Number(sequence)) : isUnread ? thread : `${thread}/${shown.message.sequence}`,
     note: [state, reason].filter(Boolean).join(' · '),
     isUnread,
-    action: isUnread ? ['Mark as read', markRead] : undefined,
+    action: isUnread ? ['Mark as read', read] : undefined,
   };
 }
 
@@ -144,17 +146,13 @@ const inbox = {
 function threadItem(attention, { channelId, root, text, editorId, thread }) {
   const { rootSequence, lastUnixMs } = thread;
   const [count, unread] = [Number(thread.replyCount), Number(thread.unread)];
-  async function unfollow() {
-    await attention.parts.client.call('FollowThread', { channelId, rootSequence, isFollowed: false }, CALL_OPTIONS);
-    attention.threadChanged(channelId, rootSequence);
-  }
   return {
     key: `${rootSequence}/${channelId}`,
     hit: { channelId, editorId, text: root ? text : GONE, message: { ...root, timestampUnixMs: count > 0 ? lastUnixMs : root?.timestampUnixMs ?? Date.now() } },
     href: threadHash(channelId, Number(rootSequence)),
     note: unread > 0 ? newReplies(unread) : count > 0 ? plural(count, 'reply', 'replies') : 'No replies yet',
     isUnread: unread > 0,
-    action: ['Unfollow', unfollow],
+    action: ['Unfollow', () => followThread(channelId, rootSequence, false)],
   };
 }
 
@@ -183,8 +181,7 @@ const threads = {
 };
 
 /** @param {Attention} attention */
-const savedKeys = ({ preferences }) =>
-  [...preferences].filter(([key]) => key.startsWith(SAVED)).sort(([, a], [, b]) => Number(b) - Number(a)).map(([key]) => key);
+const savedKeys = ({ savedTimes }) => [...savedTimes].sort(([, a], [, b]) => Number(b) - Number(a)).map(([key]) => key);
 
 /** @type {List} A preference holds only the place of a message, so its text never outlives the message or the user's access. */
 const saved = {
@@ -200,7 +197,7 @@ const saved = {
       const [, sequence = '', channelId = ''] = /^(\d+)\/(.+)$/s.exec(key.slice(SAVED.length)) ?? [];
       const cached = cachedMessage(attention, cache, channelId, sequence);
       isStale ||= cached.isStale;
-      const remove = () => attention.prefer(key, '').then(() => attention.parts.timeline.redraw());
+      const remove = () => actions.submit('save', key, { value: '' });
       items.push({ key, hit: await cached.value, note: '', action: ['Remove', remove] });
     }
     return { items, hasMore: keys.length > limit, isStale };

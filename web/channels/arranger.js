@@ -1,67 +1,61 @@
 // Keeps the arrangement of the sidebar in the account's preferences. A change shows at once. Changes are stored one
 // after the other, each on top of what the cluster has at that moment.
-import { PREFIX, applied, arrangementOf } from './arrangement.js';
+import { PREFIX, addSection, applied, arrangementOf, deleteSection, fold, move, renameSection, replaceChannel, star } from './arrangement.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
-import { derive, signal } from '../store/effects.js';
+import { derive } from '../store/effects.js';
 
-/** @typedef {import('./arrangement.js').Change} Change */
+const CHANGES = { addSection, deleteSection, fold, move, renameSection, replaceChannel, star };
 
-const PENDING_MAX = 100;
+/** @typedef {[name: keyof typeof CHANGES, ...args: any[]]} Step a change in a form that can be stored, without `isListed` */
+/**
+ * @typedef {object} Parts
+ * @property {import('../raftogram.js').Client} client
+ * @property {Pick<import('../attention/attention.js').Attention, 'isOn' | 'preferences' | 'prefer'>} attention
+ * @property {import('../store/actions.js').Actions} actions
+ * @property {(channelId: string) => boolean} isListed
+ */
 
 export class Arranger {
-  #client;
-  #attention;
-  /** @type {{value: Change[]}} */
-  #pending = signal([]);
-  /** @type {Promise<unknown>} */
-  #queue = Promise.resolve();
+  #parts;
   #arrangement = derive(() => this.#arrange());
 
-  /**
-   * @param {import('../raftogram.js').Client} client
-   * @param {Pick<import('../attention/attention.js').Attention, 'isOn' | 'preferences' | 'prefer'>} attention
-   */
-  constructor(client, attention) {
-    this.#client = client;
-    this.#attention = attention;
-  }
+  /** @param {Parts} parts */
+  constructor(parts) { this.#parts = parts; }
 
   /** The same object for as long as nothing changes. */
   get arrangement() { return this.#arrangement.value; }
 
+  /** @type {(step: Step) => import('./arrangement.js').Change} */
+  #changeOf([name, ...args]) {
+    const isListed = (/** @type {string} */ id) => args.includes(id) || this.#parts.isListed(id);
+    return /** @type {Function} */ (CHANGES[name])(...args, isListed);
+  }
+
   #arrange() {
-    let preferences = new Map(this.#attention.isOn ? [...this.#attention.preferences].filter(([key]) => key.startsWith(PREFIX)) : []);
-    for (const change of this.#pending.value) {
+    const { attention, actions } = this.#parts;
+    let preferences = new Map(attention.isOn ? [...attention.preferences].filter(([key]) => key.startsWith(PREFIX)) : []);
+    for (const step of actions.all('arrange').flatMap(({ args }) => args)) {
       try {
-        preferences = applied(preferences, change);
+        preferences = applied(preferences, this.#changeOf(step));
       } catch {
-        // change() rejects when it is this one's turn.
+        // store() rejects when it is this one's turn.
       }
     }
     return arrangementOf(preferences);
   }
 
-  /** @param {Change[]} changes are stored in order, up to the first that fails */
-  async change(...changes) {
-    if (this.#pending.value.length >= PENDING_MAX) throw new Error('too many changes are waiting for the server');
-    this.#pending.value = [...this.#pending.value, ...changes];
-    const storing = this.#queue.then(() => this.#store(changes));
-    this.#queue = storing.catch(() => {});
-    try {
-      await storing;
-    } finally {
-      this.#pending.value = this.#pending.value.filter((change) => !changes.includes(change));
-    }
-  }
+  /** @param {Step[]} steps are stored in order, up to the first that fails */
+  change(...steps) { return this.#parts.actions.submit('arrange', JSON.stringify(steps.map((step) => step.slice(0, 2))), steps); }
 
-  /** @param {Change[]} changes */
-  async #store(changes) {
-    const { preferences } = await this.#client.call('ListPreferences', {}, CALL_OPTIONS);
+  /** @param {Step[]} steps */
+  async store(steps) {
+    const { client, attention } = this.#parts;
+    const { preferences } = await client.call('ListPreferences', {}, CALL_OPTIONS);
     const newest = new Map(preferences.filter(({ key }) => key.startsWith(PREFIX)).map(({ key, value }) => [key, value]));
-    this.#attention.preferences.replace(newest, (key) => key.startsWith(PREFIX));
-    for (const change of changes) {
-      for (const [key, value] of change(newest)) {
-        if (value !== (newest.get(key) ?? '')) await this.#attention.prefer(key, value);
+    attention.preferences.replace(newest, (key) => key.startsWith(PREFIX));
+    for (const step of steps) {
+      for (const [key, value] of this.#changeOf(step)(newest)) {
+        if (value !== (newest.get(key) ?? '')) await attention.prefer(key, value);
         newest.set(key, value);
       }
     }

@@ -2,6 +2,7 @@
 // of them.
 import { compareChannels } from './channels.js';
 import { explain, slug } from '../lib/format.js';
+import { whenConnected } from '../lib/connection.js';
 
 const PAUSE_MS = 200; // pause after the last key
 const FOUND_MAX = 100;
@@ -42,7 +43,7 @@ export class ChannelSearch {
     let note = '';
     try {
       for (const prefix of prefixesOf(text)) {
-        const { channels, hasMore } = await this.#channels.find(prefix, FOUND_MAX);
+        const { channels, hasMore } = await whenConnected(null, () => this.#channels.find(prefix, FOUND_MAX));
         if (this.#text !== text) return;
         for (const channel of channels) found.set(channel.channelId, channel);
         if (hasMore) note = `More than ${FOUND_MAX} channels match. Type more of the name.`;

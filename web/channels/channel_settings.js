@@ -8,6 +8,7 @@ import { isGuest } from '../guests/guests.js';
 import { countText, scanHistory } from '../messages/history_scan.js';
 import { hookSettings } from './hook_settings.js';
 import { isNameAgreed } from './namesakes.js';
+import { whenConnected } from '../lib/connection.js';
 
 const CALL_MS = 20000;
 
@@ -131,7 +132,7 @@ export class ChannelSettings {
 
   async load(channelId) {
     try {
-      const { channels } = await this.#call('ListChannels', { prefix: channelId, limit: 1 });
+      const { channels } = await whenConnected(this.element.firstElementChild ? null : this.element, () => this.#call('ListChannels', { prefix: channelId, limit: 1 }));
       if (channels[0]?.channelId !== channelId) return; // deleted meanwhile: the page says so
       this.#show(channels[0]);
       if (this.#allows('manage', channelId) && !isGuest()) this.#hooks.replaceChildren(hookSettings(this.#client, channelId));

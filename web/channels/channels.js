@@ -14,8 +14,9 @@ import { onDemand } from '../lib/on_demand.js';
 import { textBefore } from './read_marks.js';
 import { isAddressed } from '../references.js';
 import { authorOf, threads } from '../lib/story.js';
-import { afterChange, batch, computed, follow } from '../store/effects.js';
+import { afterChange, batch, computed, derive, follow } from '../store/effects.js';
 import { place, session, slices, tab } from '../store/state.js';
+import { actions } from '../store/actions.js';
 
 const withCounts = onDemand(() => import('./message_counts.js'), { isOptional: true });
 
@@ -74,14 +75,16 @@ export class Channels {
   #memory;
   #confirmed = new Map(); // channelId -> {sweep, isNew, resentMark}, for the listed channels that are not just restored
   #order = [];
+  #deferred = derive(() => new Map(actions.all('listed').filter(({ isDeferred }) => isDeferred).map(({ key, args }) => [key, args.isListed])));
   #sorted = computed(() => {
     const byId = new Map(listed);
+    for (const [channelId, isListed] of this.deferred) byId.set(channelId, isListed && this.about(channelId));
     const ids = new Set([...this.#order.map(({ channelId }) => channelId), ...byId.keys()]); // nearly sorted already
     this.#order = [...ids].map((channelId) => byId.get(channelId)).filter(Boolean).sort(compareChannels);
     return this.#order;
   });
 
-  #unread = computed(() => counts.values().filter(({ unread, marks }) => unread > 0 || marks?.unread > 0));
+  #unread = computed(() => counts.values().filter(({ channelId, unread, marks }) => (unread > 0 || marks?.unread > 0) && this.deferred.get(channelId) !== false));
   #totals = computed(() => this.#sum());
   #slugs = computed(() => new Map([...others.values(), ...this.sorted].filter(isPublic).map(({ name, channelId }) => [slug(name), channelId])));
   #importTimer = null;
@@ -104,7 +107,6 @@ export class Channels {
   #oldIds = new Set(); // #names that turned out to be of the user's private channels, from when they were public
   #seeks = 0; // in this IDLE_MS
   inbox = new InboxCount();
-  changingLevels = new Map(); // channelId -> the newest call that sets its level; until that ends, the watch is behind
 
   // onUpdate(channelId): the cluster reported a change of it. onLost(isLost): the private channels for whose id
   // isLost() is true can no longer be read. onGone(isGone): the same for public ones. onMoved(oldId, newId): one was
@@ -202,7 +204,16 @@ export class Channels {
   // Whether it was added to the complete list.
   isNew(channelId) { return this.#confirmed.get(channelId)?.isNew; }
 
-  isListed(channelId) { return listed.has(channelId); }
+  // The channels that the user has joined (true) or left (false), while that waits for the cluster.
+  get deferred() { return this.#deferred.value; }
+
+  isListed(channelId) { return this.deferred.get(channelId) ?? listed.has(channelId); }
+
+  // The listed direct conversation with exactly these people.
+  directWith(userIds) {
+    const all = new Set([this.#person.name, ...userIds]);
+    return this.sorted.find(({ isDirect, memberIds }) => isDirect && memberIds.length === all.size && memberIds.every((id) => all.has(id)));
+  }
 
   // The channel that #word means in a text: the one of that id, or else a public one of that name.
   idOf(word) {
@@ -333,7 +344,7 @@ export class Channels {
 
   #takeRow(channel, unread) {
     Object.assign(channel, { marks: unread ? this.#marks.rowOf(unread) : null, isJoined: unread?.isJoined });
-    if (unread?.notify && !this.changingLevels.has(channel.channelId)) this.#memory.accountLevels?.set(channel.channelId, unread.notify.toLowerCase());
+    if (unread?.notify) this.#memory.accountLevels?.set(channel.channelId, unread.notify.toLowerCase());
     const wasKnown = this.about(channel.channelId) !== undefined;
     this.#count(channel);
     if (wasKnown) this.onUpdate(channel.channelId);

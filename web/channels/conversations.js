@@ -11,7 +11,7 @@ import { policyText, refusalOf } from '../policy/rules.js';
 import { textBefore } from './read_marks.js';
 import { references } from '../references.js';
 import { follow, watch } from '../store/effects.js';
-import { place } from '../store/state.js';
+import { place, tab } from '../store/state.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 
@@ -140,12 +140,11 @@ export class Conversations {
   /** @param {string[]} userIds */
   async startDirect(userIds) {
     const context = this.#context();
-    try {
-      context.onDone((await this.#client.call('OpenDirect', { userIds }, CALL_OPTIONS)).channel);
-    } catch {
-      // The dialog shows the error.
-      withDialogs(({ openNewDirect }) => openNewDirect(context, userIds).querySelector('form')?.requestSubmit());
-    }
+    const known = !tab.isConnected && this.#channels.directWith(userIds);
+    const opened = tab.isConnected && await this.#client.call('OpenDirect', { userIds }, CALL_OPTIONS).catch(() => null);
+    if (known) this.#goTo(known.channelId);
+    else if (opened) context.onDone(opened.channel);
+    else withDialogs(({ openNewDirect }) => openNewDirect(context, userIds).querySelector('form')?.requestSubmit()); // it waits, or shows the error
   }
 
   /** @returns {import('./conversation_dialogs.js').Context} opens the channel that a dialog ends with */

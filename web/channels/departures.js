@@ -6,9 +6,9 @@ import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
 import { movedTo } from '../make_private/moves.js';
 import { isPrivateId } from '../people/channel_names.js';
-import { replaceChannel } from './arrangement.js';
 import { watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
+import { replaceAddress } from '../lib/trail.js';
 
 /**
  * @typedef {object} Parts
@@ -66,7 +66,7 @@ export class Departures {
     this.#movePreferences(oldId, newId);
     channels.remove(oldId);
     if (isOpen) {
-      window.history.replaceState(null, '', window.location.hash.replace(/^[^/]*/, `#${newId}`));
+      replaceAddress(window.location.hash.replace(/^[^/]*/, `#${newId}`));
       showChannel();
       if (news) composer.tell(composer.place, news);
     } else if (hasDrafts && timeline.channelId === newId) {
@@ -83,7 +83,7 @@ export class Departures {
     const { sidebar, attention } = this.#parts;
     if (!attention.isOn || this.#moving.has(oldId)) return;
     this.#moving.add(oldId);
-    if (this.#arrangedIds.includes(oldId)) await sidebar.change(replaceChannel(oldId, newId, (id) => id === newId || sidebar.isListed(id)));
+    if (this.#arrangedIds.includes(oldId)) await sidebar.change(['replaceChannel', oldId, newId]);
     await attention.moveSaved(oldId, newId).catch(() => {});
     this.#moving.delete(oldId);
   }

@@ -9,6 +9,7 @@ import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
 import { afterChange, follow, watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
+import { actions } from '../store/actions.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 /** @typedef {'About' | 'Members' | 'Pins' | 'Notifications' | 'Settings'} TabName */
@@ -147,7 +148,7 @@ export class Details {
    */
   async leave(channelId) {
     const { client, channels, attention, timeline, goTo } = this.parts;
-    const { isPrivate, isDirect, memberCount } = channels.get(channelId) ?? {};
+    const { isPrivate, isDirect, memberCount, lastSequence } = channels.get(channelId) ?? {};
     if (!isDirect && (isPrivate || isGuest())) {
       const text = isPrivate && memberCount === 1 ? 'You are the last member, so the channel is deleted with all its messages.'
         : isPrivate ? `You can no longer read its messages, until a member adds you again.${this.parts.conversations.allows('manage', channelId) ? ' Any webhooks of yours in it pause until its owner adopts them.' : ''}`
@@ -158,8 +159,7 @@ export class Details {
     } else {
       if (!attention.isOn) throw new Error('without an account, every conversation stays in your list. You can mute it instead');
       if (!channels.isListed(channelId)) throw new Error('it is not in your list');
-      await (isDirect ? attention.keepSettings(channelId, { isHidden: true }) : client.call('LeaveChannel', { channelId }, CALL_OPTIONS));
-      channels.unlist([channelId]);
+      await actions.submit('listed', channelId, { channelId, isListed: false, isDirect, lastSequence });
     }
     if (timeline.channelId === channelId) goTo('', { replace: true });
     return true;

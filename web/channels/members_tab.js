@@ -11,6 +11,7 @@ import { avatar, nameElement, nameText } from '../people/names.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { follow, signal, watch } from '../store/effects.js';
 import { place } from '../store/state.js';
+import { whenConnected } from '../lib/connection.js';
 
 /** @typedef {import('../raftogram.js').ChannelMember} Member */
 /** @typedef {import('./details.js').Details} Details */
@@ -59,6 +60,7 @@ class MemberList {
   #count = make('h3');
   #unnamed = make('p', { class: 'part-note', hidden: '' });
   #add;
+  #status = make('div', { class: 'part-note', 'aria-live': 'polite' });
   #list = make('ul', { class: 'rows members', tabindex: '-1' });
   #problem = make('p', { class: 'form-error', role: 'alert', hidden: '' });
   #more = button('Show more', () => {
@@ -80,7 +82,7 @@ class MemberList {
       : button('Add people', () => openAddMembers(this.#context, channel, this.#members.value.map(({ userId }) => userId)), 'button primary');
     const present = channel.isPrivate ? null : presentPeople(details, 'Also here now', () => this.#members.value);
     const head = channel.isPrivate ? this.#add : make('div', { class: 'members-head' }, this.#count, this.#add);
-    this.content = [head, this.#orphaned, this.#problem, this.#list, this.#more, this.#unnamed, present];
+    this.content = [head, this.#orphaned, this.#problem, this.#status, this.#list, this.#more, this.#unnamed, present];
     watch(() => (channel.isPrivate ? place.memberChecks : details.memberCount), () => this.load());
     watch(() => ({
       members: this.#members.value,
@@ -112,7 +114,7 @@ class MemberList {
     try {
       for (let pages = 0; hasMore && pages < this.#pages; pages += 1) {
         const params = { channelId: this.#channel.channelId, afterUserId: members.at(-1)?.userId ?? '', limit: PAGE };
-        const page = await this.#context.client.call('ListChannelMembers', params, CALL_OPTIONS);
+        const page = await whenConnected(this.#status, () => this.#context.client.call('ListChannelMembers', params, CALL_OPTIONS));
         if (round !== this.#round) return;
         members.push(...page.members);
         hasMore = page.hasMore;

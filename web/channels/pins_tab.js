@@ -1,17 +1,18 @@
 // The pinned messages in a conversation's details. They load again when the conversation has changed.
 import { make, setText } from '../lib/dom.js';
-import { CALL_OPTIONS, button, describe } from '../lib/forms.js';
+import { button, describe } from '../lib/forms.js';
 import { nameText } from '../people/names.js';
 import { refusalOf } from '../policy/rules.js';
 import { hitElement } from '../search/search_hit.js';
 import { signal, watch } from '../store/effects.js';
 import { place } from '../store/state.js';
+import { whenConnected } from '../lib/connection.js';
 
 const PAUSE_MS = 1000; // between two loads, however busy the channel is
 
 /** @type {(details: import('./details.js').Details, channel: import('./details.js').Channel) => import('./details_panel.js').View} */
 export function pinsTab(details, { channelId }) {
-  const { client, channels, conversations, attention } = details.parts;
+  const { channels, conversations, attention } = details.parts;
   const list = make('ul', { id: 'pin-list', tabindex: '-1' });
   const status = make('p', { class: 'part-note', role: 'status' }, 'Loading…');
   const refusal = make('p', { class: 'part-note' });
@@ -21,8 +22,11 @@ export function pinsTab(details, { channelId }) {
 
   /** @param {Awaited<ReturnType<typeof attention.listPins>>[number]} pin */
   const rowOf = (pin) => {
-    const unpin = () => client.call('SetPinned', { channelId, sequence: pin.message.sequence, isPinned: false }, CALL_OPTIONS)
-      .then(load, (error) => setText(status, describe(error)));
+    const unpin = () => attention.setPinned(Number(pin.message.sequence), false)
+      .then(() => {
+        loaded.value = loaded.value.filter((/** @type {object} */ other) => other !== pin);
+        return load();
+      }, (error) => setText(status, describe(error)));
     const row = hitElement({ editorId: '', ...pin }, [], channels);
     row.append(make('div', { class: 'details-row' }, make('small', {}, pin.pinnedBy && `Pinned by ${nameText(pin.pinnedBy)}`),
       conversations.allows('curate', channelId) ? button('Unpin', unpin, 'text-button') : null));
@@ -31,7 +35,7 @@ export function pinsTab(details, { channelId }) {
 
   async function load() {
     try {
-      const pins = await attention.listPins();
+      const pins = await whenConnected(status, () => attention.listPins());
       const mayPin = conversations.allows('curate', channelId);
       setText(status, pins.length > 0 ? '' : `Nothing is pinned here.${mayPin ? ' Choose “Pin” on a message to keep it at hand for everybody.' : ''}`);
       loaded.value = pins;

@@ -1,6 +1,8 @@
 // How far the user has read, as the cluster knows it: all devices of one name agree. Marks are sent a
 // moment after reading, the last one of each channel, and a few at a time: thousands of channels may be
-// marked at once.
+// marked at once. Those without a prompt response go to the durable queue.
+import { ACTIONS_MAX, DEFER_MS, actions, isTransient, markRead } from '../store/actions.js';
+
 const SEND_MS = 400;
 const SENT_MAX = 50; // on their way
 const ASK_MS = 3000; // for the mark of a channel that is being opened
@@ -27,7 +29,11 @@ export class ReadMarks {
   constructor({ client, person }) {
     this.#client = client;
     this.#person = person;
-    window.addEventListener('pagehide', () => this.#send());
+    window.addEventListener('pagehide', () => {
+      this.#send();
+      for (const [channelId, sequence] of this.#sent) this.#defer({ channelId, readerId: this.#readerId, sequence });
+    });
+    client.on('hello', () => this.#send());
   }
 
   read(channelId, sequence) {
@@ -56,15 +62,29 @@ export class ReadMarks {
     for (const [channelId, sequence] of this.#due) {
       if (this.#sent.size >= SENT_MAX) return;
       if (this.#sent.has(channelId)) continue;
+      const mark = { channelId, readerId: this.#readerId, sequence: String(sequence) };
+      const isConnected = this.#client.state === 'open';
+      if (!isConnected && !this.#defer(mark)) return;
       this.#due.delete(channelId);
+      if (!isConnected) continue;
       this.#sent.set(channelId, sequence);
-      this.#client.call('MarkRead', { channelId, readerId: this.#readerId, sequence: String(sequence) }, { retry: true })
-        .catch((error) => this.#failed(error)) // the next mark covers this one
+      const defer = () => sent === this.#sent && this.#defer(mark);
+      const timer = setTimeout(defer, DEFER_MS);
+      this.#client.call('MarkRead', mark, { retry: true })
+        .catch((error) => (isTransient(error) ? defer() : this.#failed(error)))
         .finally(() => {
+          clearTimeout(timer);
           sent.delete(channelId);
           if (this.#due.size > 0) this.#send();
         });
     }
+  }
+
+  // Returns whether the queue has taken it. Half of its capacity is left to other actions.
+  #defer(mark) {
+    if (actions.size >= ACTIONS_MAX / 2 || this.#client.state === 'closed') return false;
+    markRead(mark).catch((error) => this.#failed(error));
+    return true;
   }
 
   #failed(error) { if (error.code === -32601) this.#isKnown = false; }

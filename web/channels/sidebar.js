@@ -1,6 +1,6 @@
 // The sidebar's list: its sections in one scroller, the keys that move through them, and the hints that lead to unread
 // conversations out of view. The layout is read only when the list scrolls or changes its height.
-import { fold, group, star } from './arrangement.js';
+import { group } from './arrangement.js';
 import { Arranger } from './arranger.js';
 import { part, perFrame, setText } from '../lib/dom.js';
 import { explain } from '../lib/format.js';
@@ -11,6 +11,7 @@ import { RecentDirects } from './recent_directs.js';
 import { SidebarSection, makeSectionElement } from './sidebar_section.js';
 import { computed, derive, flush, follow, untracked, watch } from '../store/effects.js';
 import { place as open, tab } from '../store/state.js';
+import { actions } from '../store/actions.js';
 
 /** @typedef {import('./sidebar_section.js').Listed} Listed */
 /** @typedef {{section: SidebarSection, index: number}} Place of a row */
@@ -24,7 +25,7 @@ const MARGIN = 1; // in rows, beside one that is scrolled to: a hint may yet sho
 export class Sidebar {
   #channels;
   #attention;
-  #arranger;
+  arranger;
   #conversations;
   #recent = new RecentDirects(memory);
   #scroller = part('channels');
@@ -56,7 +57,7 @@ export class Sidebar {
     this.#conversations = conversations;
     this.#channels = channels;
     this.#attention = attention;
-    this.#arranger = new Arranger(client, attention);
+    this.arranger = new Arranger({ client, attention, actions, isListed: this.isListed });
     for (const id of ['channels', 'directs']) this.#sections.set(id, new SidebarSection(id, part(`${id}-part`), this));
     const soon = perFrame(() => this.#draw(true));
     this.#scroller.addEventListener('scroll', soon, { passive: true });
@@ -80,7 +81,7 @@ export class Sidebar {
   /** Whether there is an account to keep stars, sections and folding. */
   get canArrange() { return this.#attention.isOn; }
 
-  get arrangement() { return this.#arranger.arrangement; }
+  get arrangement() { return this.arranger.arrangement; }
 
   /** Whether a conversation may be in the sidebar. */
   isListed = (/** @type {string} */ channelId) => !this.#channels.hasListedJoined || this.#channels.isListed(channelId);
@@ -92,15 +93,15 @@ export class Sidebar {
    * @param {string} channelId
    * @param {boolean} isStarred
    */
-  setStarred(channelId, isStarred) { return this.change(star(channelId, isStarred, this.isListed)); }
+  setStarred(channelId, isStarred) { return this.change(['star', channelId, isStarred]); }
 
   /**
    * Shows the changes at once. If they cannot be stored, it takes them back and says so.
-   * @param {import('./arrangement.js').Change[]} changes
+   * @param {import('./arranger.js').Step[]} changes
    */
   async change(...changes) {
     try {
-      await this.#arranger.change(...changes);
+      await this.arranger.change(...changes);
     } catch (/** @type {any} */ error) {
       this.tell(`Your sidebar was not changed: ${explain(error)}.`);
     }
@@ -275,7 +276,7 @@ export class Sidebar {
       event.preventDefault();
       withMenus((menus) => (channel ? menus.openConversationMenu(this, opener, channel) : menus.openSectionMenu(this, opener, id)));
     } else if (type === 'click' && target.closest('.fold-button')) {
-      this.change(fold(id, !this.arrangement.folded.has(id)));
+      this.change(['fold', id, !this.arrangement.folded.has(id)]);
     }
   }
 }

@@ -1,5 +1,5 @@
 // The menus that star or move a conversation and that rename or delete a section, and the dialog for a section's name.
-import { NAME_MAX, addSection, deleteSection, move, renameSection } from './arrangement.js';
+import { NAME_MAX } from './arrangement.js';
 import { openDialog } from '../lib/dialog.js';
 import { icon, make } from '../lib/dom.js';
 import { button, field, form, input } from '../lib/forms.js';
@@ -59,7 +59,7 @@ export function openConversationMenu(sidebar, opener, { channelId, name, isDirec
   const { sections } = sidebar.arrangement;
   const isStarred = sidebar.isStarred(channelId);
   const home = sections.findLast(({ channelIds }) => channelIds.includes(channelId))?.id ?? '';
-  /** @param {import('./arrangement.js').Change[]} changes */
+  /** @param {import('./arranger.js').Step[]} changes */
   const change = (...changes) => {
     sidebar.change(...changes);
     sidebar.focusOn(channelId);
@@ -70,10 +70,10 @@ export function openConversationMenu(sidebar, opener, { channelId, name, isDirec
       sidebar.setStarred(channelId, !isStarred);
       sidebar.focusOn(channelId);
     }),
-    ...targets.map((target) => item('folder', `Move to ${target.name}`, () => change(move(channelId, target.id, sidebar.isListed)))),
+    ...targets.map((target) => item('folder', `Move to ${target.name}`, () => change(['move', channelId, target.id]))),
     item('plus', 'Move to a new section…', () => askName({ title: 'New section', submit: 'Create' }, (chosen) => {
       const id = crypto.getRandomValues(new Uint32Array(1))[0].toString(16);
-      change(addSection({ id, name: chosen, channelIds: [] }), move(channelId, id, sidebar.isListed));
+      change(['addSection', { id, name: chosen, channelIds: [] }], ['move', channelId, id]);
     })),
   ]);
   menu.dataset.channelId = channelId;
@@ -89,16 +89,16 @@ export function openSectionMenu(sidebar, opener, id) {
   if (!section) return;
   const undo = () => {
     sidebar.tell('');
-    sidebar.change(addSection(section));
+    sidebar.change(['addSection', section]);
     sidebar.focusOnSection(id);
   };
   openMenu(opener, section.name, [
     item('edit', 'Rename…', () => askName({ title: 'Rename the section', submit: 'Rename', name: section.name }, (name) => {
-      sidebar.change(renameSection(id, name, sidebar.isListed));
+      sidebar.change(['renameSection', id, name]);
       sidebar.focusOnSection(id);
     })),
     item('delete', 'Delete the section', () => {
-      sidebar.change(deleteSection(id));
+      sidebar.change(['deleteSection', id]);
       sidebar.tell(`The section “${section.name}” is deleted. You still have its conversations.`, undo);
       document.getElementById('sidebar-undo')?.focus();
     }),

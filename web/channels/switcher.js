@@ -8,6 +8,8 @@ import { plainText } from '../markup/markdown.js';
 import { avatar, nameElement, nameText } from '../people/names.js';
 import { references } from '../references.js';
 import { ranked } from './switcher_rank.js';
+import { WAITING, whenConnected } from '../lib/connection.js';
+import { tab } from '../store/state.js';
 
 /** @typedef {import('./switcher_rank.js').Candidate & {key: string, content: () => (Node | null)[], choose: () => void}} Choice */
 /**
@@ -157,7 +159,7 @@ class Switcher {
   /** @param {string} prefix */
   async #askPeople(prefix) {
     // Without the permission to list accounts, the people whom this tab has shown remain.
-    const { users } = await directory.search({ prefix, limit: PEOPLE_MAX }).catch(() => ({ users: [] }));
+    const { users } = await whenConnected(null, () => directory.search({ prefix, limit: PEOPLE_MAX })).catch(() => ({ users: [] }));
     if (prefix !== this.#query.words) return;
     this.#userIds = users.map(({ userId }) => userId);
     this.#isAskingPeople = false;
@@ -177,7 +179,7 @@ class Switcher {
     return { matches, search: sign || !(words || search.words) ? [] : [searchChoice(words, this.#parts)] };
   }
 
-  get #isAsking() { return this.#isAskingPeople || this.#channelSearch.isAsking; }
+  get #isAsking() { return tab.isConnected && (this.#isAskingPeople || this.#channelSearch.isAsking); }
 
   render() {
     if (!this.dialog.open) return;
@@ -190,7 +192,7 @@ class Switcher {
     }));
     this.#list.hidden = this.#choices.length === 0;
     this.#field.setAttribute('aria-expanded', String(!this.#list.hidden));
-    const none = this.#isForMessages ? MESSAGE_HINT : this.#isAsking ? 'Searching…' : 'No channel or person of that name.';
+    const none = this.#isForMessages ? MESSAGE_HINT : !tab.isConnected ? WAITING : this.#isAsking ? 'Searching…' : 'No channel or person of that name.';
     setText(this.#status, this.#channelSearch.note || (matches.length > 0 ? '' : none));
     this.#highlight();
     if (this.#isEnterDue) this.#enter();

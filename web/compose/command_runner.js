@@ -2,6 +2,8 @@
 import { COMMANDS, botCommands, commandIn, mayBeOfBot, misuseOf, obstacleOf } from './commands.js';
 import { explain } from '../lib/format.js';
 import { begunCommand } from './mention_choices.js';
+import { WAITING } from '../lib/connection.js';
+import { tab } from '../store/state.js';
 
 /**
  * The box in which a text was entered.
@@ -68,6 +70,7 @@ export class CommandRunner {
    */
   async enter(text, box) {
     const { bots } = this.#parts;
+    if (!tab.isConnected && bots?.isOn && mayBeOfBot(text)) box.ask(WAITING);
     const failure = bots?.isOn && mayBeOfBot(text) ? await bots.load().then(() => '', explain) : '';
     const found = commandIn(text);
     if (failure) {
@@ -99,7 +102,7 @@ export class CommandRunner {
       box.post(command.write(rest));
       return;
     }
-    box.ask(`Running /${command.name}…`);
+    box.ask(tab.isConnected ? `Running /${command.name}…` : WAITING);
     const outcome = await command.run?.(rest, { ...this.#parts, channelId: box.channelId, isStillOpen: box.isStillOpen });
     if (outcome !== false) box.clear();
     if (box.isStillOpen()) box.tell(outcome || '');

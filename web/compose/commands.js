@@ -1,13 +1,14 @@
 // The commands of the message box. This file is part of the first load: a command must never be taken for a message
 // because a module is missing.
 import { confirmed } from '../lib/confirm.js';
-import { directory } from '../people/directory.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { isGuest } from '../guests/guests.js';
 import { nameText } from '../people/names.js';
 import { statusOf } from '../people/status.js';
 import { cut } from '../lib/text.js';
 import { mentionAt, typedMentions } from './typed_mentions.js';
+import { actions } from '../store/actions.js';
+import { tab } from '../store/state.js';
 
 /**
  * @typedef {object} Parts
@@ -83,8 +84,9 @@ async function sendDirect(rest, { client, channels, send, goTo, isStillOpen }) {
     text: `They will all read it, in one conversation. To write only to ${nameText(userIds[0])}, put a colon after that name.`,
     action: 'Send to all',
   })) return false;
-  const { channel } = await client.call('OpenDirect', { userIds }, CALL_OPTIONS);
-  channels.add(channel, true);
+  const known = !tab.isConnected && channels.directWith(userIds);
+  const channel = known || (await client.call('OpenDirect', { userIds }, CALL_OPTIONS)).channel;
+  if (!known) channels.add(channel, true);
   if (text && !send({ channelId: channel.channelId, text })) throw new Error('too many messages are waiting to be sent');
   if (isStillOpen()) goTo(channel.channelId);
   return '';
@@ -104,11 +106,11 @@ async function invite(rest, { channels, details, channelId }) {
 }
 
 /** @type {NonNullable<Command['run']>} */
-async function setStatus(rest, { client, login, onProfileChange }) {
+async function setStatus(rest, { login, onProfileChange }) {
   const text = rest.toLowerCase() === 'clear' ? '' : rest;
   const before = statusOf(login.subject);
   const quiet = before?.isQuiet ? { isQuiet: true, untilUnixMs: before.untilUnixMs } : {};
-  directory.learn([(await client.call('SetStatus', { text, ...quiet }, CALL_OPTIONS)).user]);
+  await actions.submit('status', login.subject, { text, ...quiet });
   onProfileChange();
   return text ? 'Your status is set. “/status clear” removes it.' : 'Your status is removed.';
 }

@@ -6,6 +6,7 @@ import { button, describe } from '../lib/forms.js';
 import { avatar, nameElement } from '../people/names.js';
 import { groups } from './known_groups.js';
 import { groupSummary } from './group_mentions.js';
+import { whenConnected } from '../lib/connection.js';
 
 const STEP = 100; // members that are shown at a time
 
@@ -18,7 +19,7 @@ export async function openGroupCard(groupId, openPerson) {
   const list = make('ul', { class: 'rows', id: 'group-card-list' });
   const dialog = openDialog('group-card', `@${groupId}`, status, list);
   closeOnBackdrop(dialog);
-  const group = await groups.load(groupId, 0).catch((error) => setText(status, describe(error)) ?? null);
+  const group = await whenConnected(status, () => groups.load(groupId, 0)).catch((error) => setText(status, describe(error)) ?? null);
   if (group === null) return;
   setText(status, group ? groupSummary(group) : 'This group no longer exists.');
   const memberIds = group?.memberIds ?? [];

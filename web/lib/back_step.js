@@ -1,6 +1,7 @@
 // Gives a dialog an entry in the browser's history, so that the back gesture closes it. The rest of the page does not
 // learn of that step: it would scroll to the message that the address names.
 import { part } from './dom.js';
+import { pushAddress } from './trail.js';
 
 /** @type {HTMLDialogElement | null} */
 let current = null;
@@ -11,7 +12,7 @@ const isAtEntry = () => window.history.state?.isDialog === true;
 
 function addEntry() {
   address = window.location.href;
-  if (!isAtEntry()) window.history.pushState({ ...window.history.state, isDialog: true }, ''); // one may be left from before a reload
+  if (!isAtEntry()) pushAddress(address, { ...window.history.state, isDialog: true }); // one may be left from before a reload
 }
 
 window.addEventListener('popstate', (event) => {

@@ -6,7 +6,7 @@ const LOGIN_ENDED = 'you are no longer logged in';
 
 /** @type {Record<string, string>} */
 const BY_REASON = {
-  NOT_CONNECTED: 'no server could be reached',
+  NOT_CONNECTED: 'it needs a connection, and no server could be reached',
   TIMEOUT: UNKNOWN_OUTCOME,
   CONNECTION_LOST: UNKNOWN_OUTCOME,
   COMMIT_UNKNOWN: UNKNOWN_OUTCOME,

@@ -1,6 +1,8 @@
 // Building blocks for the forms of accounts: fields, submission with error reporting, and secrets to copy.
 import { make, setText } from './dom.js';
 import { explain } from './format.js';
+import { WAITING } from './connection.js';
+import { tab } from '../store/state.js';
 
 /** @typedef {Node | string | null} Child */
 
@@ -21,7 +23,7 @@ const PROBLEMS = {
   MAIL_DISABLED: 'This server sends no mail.',
   IDENTITY_TAKEN: 'That single sign-on login already belongs to another account.',
   LAST_ADMIN: 'This is the last admin. Make somebody else an admin first.',
-  NOT_CONNECTED: 'No server could be reached. Try again in a moment.',
+  NOT_CONNECTED: 'This needs a connection, and no server could be reached. Try again in a moment.',
   NO_QUORUM: 'Too few servers are running. Try again in a moment.',
 };
 
@@ -121,11 +123,12 @@ export function form({ id, submit, action, look = 'primary' }, ...fields) {
     if (send.hasAttribute('aria-disabled')) return;
     send.setAttribute('aria-disabled', 'true'); // `disabled` would drop the focus
     problem.hidden = true;
-    result.replaceChildren();
+    result.replaceChildren(tab.connection.shown === 'lost' ? WAITING : '');
     try {
-      result.append(await action() ?? '');
+      result.replaceChildren(await action() ?? '');
       result.querySelector('input')?.focus();
     } catch (error) {
+      result.replaceChildren();
       setText(problem, describe(error));
       problem.hidden = false;
     }

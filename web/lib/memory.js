@@ -6,6 +6,7 @@
 // Each subject, and without logins each name, has its own drafts, positions and muted channels.
 import { wellFormed } from './text.js';
 import { session, slices } from '../store/state.js';
+import { actions } from '../store/actions.js';
 
 const PREFIX = 'raftogram.';
 const POSITIONS_MAX = 2000; // channels that were read last; the others have a baseline
@@ -378,7 +379,8 @@ export const memory = {
 
   // What notifies: 'all', 'mentions' or 'none'. The last one mutes the channel, and is stored as true.
   noticeLevelIn(channelId) {
-    const level = this.accountLevels ? this.accountLevels.get(channelId) ?? 'mentions' : mapOf('muted')[keyOf(channelId)];
+    const level = this.accountLevels ? actions.get('level', channelId)?.args.level ?? this.accountLevels.get(channelId) ?? 'mentions'
+      : mapOf('muted')[keyOf(channelId)];
     return level === true ? 'none' : level ?? this.noticeLevel;
   },
 
@@ -395,6 +397,16 @@ export const memory = {
   get wantsNotices() { return read('localStorage', 'notices', false); },
 
   set wantsNotices(wants) { write('localStorage', 'notices', wants || undefined); },
+
+  // To turn notifications on.
+  get wasInvited() { return read('localStorage', 'invited', false); },
+
+  set wasInvited(was) { write('localStorage', 'invited', was); },
+
+  // See store/actions.js.
+  get actions() { return read('localStorage', ofSubject('actions'), []); },
+
+  set actions(all) { write('localStorage', ofSubject('actions'), all.length > 0 ? all : undefined); },
 
   // Whose notifications this browser's push subscription brings; '': it has none.
   get pushUserId() { return read('localStorage', 'pushUser', ''); },

@@ -1,6 +1,10 @@
 // Modules and style sheets that the first screen does not need. Each loads when it is used, and all of them once the
 // user is active: they come from the page's own node, which may have failed by the time that they are needed.
 import { make, part } from './dom.js';
+import { whenConnected } from './connection.js';
+import { tab } from '../store/state.js';
+
+const PROBE_MS = 5000;
 
 /** @type {(() => Promise<unknown>)[]} */
 const loaders = [];
@@ -23,6 +27,21 @@ export function loadSheet(href) {
   return loading;
 }
 
+/** @type {Promise<void> | undefined} */
+let reaching;
+
+/** A browser does not repeat an import that has failed, so none is begun that is sure to fail. */
+function reachNode() {
+  const isInDoubt = tab.disconnectedAtMs > 0 && !tab.isConnected && !navigator.serviceWorker?.controller;
+  if (!isInDoubt) return undefined;
+  const connected = () => whenConnected(null, async () => {}).catch(() => {});
+  reaching ??= fetch(import.meta.url, { method: 'HEAD', cache: 'no-store', signal: AbortSignal.timeout(PROBE_MS) }).catch(connected).then(() => {
+    reaching = undefined;
+    part('load-wait').hidden = true;
+  });
+  return reaching;
+}
+
 /**
  * Paths must be literal and relative to the script, so that the service worker finds them.
  * @template Module
@@ -34,11 +53,17 @@ export function loadSheet(href) {
 export function onDemand(load, { sheet = [], isOptional = false } = {}) {
   /** @type {Module | undefined} */
   let module;
-  const complete = () => Promise.all([load(), ...[sheet].flat().map(({ href }) => loadSheet(href))])
+  let uses = 0;
+  const loadNow = () => Promise.all([load(), ...[sheet].flat().map(({ href }) => loadSheet(href))])
     .then(([loaded]) => { module = loaded; }, () => {});
+  const complete = () => reachNode()?.then(loadNow) ?? loadNow();
   loaders.push(complete);
   return async (use) => {
+    uses += 1;
+    const [number, isWaiting] = [uses, !module && !isOptional && reachNode() !== undefined];
+    if (isWaiting) part('load-wait').hidden = false;
     if (!module) await complete();
+    if (isWaiting && number !== uses) return; // the user has pressed again
     if (!isOptional) part('load-error').hidden = module !== undefined;
     if (module && !part('app').hidden) use(module);
   };

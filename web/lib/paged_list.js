@@ -2,6 +2,7 @@
 import { icon, make, setText } from './dom.js';
 import { plural } from './format.js';
 import { button, describe } from './forms.js';
+import { whenConnected } from './connection.js';
 
 /**
  * @template Item
@@ -97,7 +98,7 @@ export class PagedList {
     if (isFirst) this.#more.hidden = true; // its cursor is that of the previous search
     try {
       for (let pages = 0; (next || (isFirst && pages === 0)) && pages < PAGES_PER_STEP_MAX && items.length < ROWS_PER_STEP; pages += 1) {
-        const page = await this.#options.load(next, this.text);
+        const page = await whenConnected(this.#status, () => this.#options.load(next, this.text));
         if (round !== this.#round) return undefined;
         items = [...items, ...page.items];
         ({ next } = page);

@@ -3,8 +3,9 @@
 // what it leads to, and returns with Back.
 import { isOfInputMethod } from './composition.js';
 import { icon, make, part } from './dom.js';
+import { replaceAddress } from './trail.js';
 
-const isPhone = window.matchMedia('(max-width: 760px)'); // as in style.css
+export const isPhone = window.matchMedia('(max-width: 760px)'); // as in style.css
 const hasRoomForTwo = window.matchMedia('(min-width: 1701px)');
 
 /** @type {Panel[]} in the order of opening */
@@ -94,7 +95,7 @@ export class Panel {
     }
     if (!isThread) {
       if (!this.element.contains(document.activeElement)) this.#opener = document.activeElement;
-      window.history.replaceState({ panel: this.element.id }, ''); // Back finds it here
+      replaceAddress(window.location.href, { panel: this.element.id }); // Back finds it here
       seenPlace = place();
     }
     this.element.hidden = false;
@@ -136,6 +137,8 @@ export class Panel {
     this.#stepAside(isPhone.matches);
     window.dispatchEvent(new HashChangeEvent('hashchange'));
   }
+
+  static dismissAll() { for (const panel of opened) if (panel.kind !== 'thread') panel.dismiss(); }
 
   /** For when the address may have changed. */
   static followAddress() {

@@ -5,6 +5,7 @@ import { describe, field, form, select } from '../lib/forms.js';
 import { Mailing } from './mailing.js';
 import { peoplePage } from '../people/people_search.js';
 import { DAY_MS } from '../lib/times.js';
+import { whenConnected } from '../lib/connection.js';
 
 /**
  * @param {string} text
@@ -39,7 +40,7 @@ export async function openClaimMails(client, text) {
     make('p', { class: 'part-note' }, 'Whoever reads mail at an address gets that account and its private conversations, so check the list first.'),
     form({ id: 'claim-mail-form', submit: 'Send invites', action }, status, mailing.element, field('Expire after', lifetime)));
   try {
-    await mailing.load(client);
+    await whenConnected(status, () => mailing.load(client));
     mailing.show(await findUnclaimed(text));
     setText(status, mailing.element.hidden ? 'Nobody in this list is waiting for a link.' : '');
   } catch (error) {

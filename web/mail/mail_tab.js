@@ -6,6 +6,7 @@ import { CALL_OPTIONS, describe, field, form } from '../lib/forms.js';
 import { MAIL_OPTIONS } from './mailing.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { timeText } from '../lib/times.js';
+import { whenConnected } from '../lib/connection.js';
 
 /** @param {{client: import('../raftogram.js').Client, ownUserId: string}} admin */
 export function mailTab({ client, ownUserId }) {
@@ -13,7 +14,7 @@ export function mailTab({ client, ownUserId }) {
   const status = make('p', { class: 'part-note', id: 'mail-status', role: 'status' }, 'Loading…');
   const load = async () => {
     try {
-      const { failures, lastSentUnixMs } = await client.call('GetMailStatus', {}, CALL_OPTIONS);
+      const { failures, lastSentUnixMs } = await whenConnected(status, () => client.call('GetMailStatus', {}, CALL_OPTIONS));
       list.replaceChildren(...failures.map(({ unixMs, purpose, userId, error }) => make('li', {}, make('div', { class: 'row-text' },
         make('bdi', {}, error), make('small', {}, [timeText(unixMs), purpose, userId && `to @${userId}`].filter(Boolean).join(' · '))))));
       const last = Number(lastSentUnixMs) > 0 ? ` The last mail was accepted ${timeText(lastSentUnixMs)}.` : '';

@@ -6,6 +6,8 @@ import { arrange } from './message_view.js';
 import { readReplies } from './replies.js';
 import { isPlain } from '../lib/story.js';
 import { Transcript } from './transcript.js';
+import { actions } from '../store/actions.js';
+import { redirect } from '../lib/trail.js';
 
 /** @typedef {import('./message_rows.js').Row} Row */
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
@@ -64,7 +66,8 @@ export class Thread {
 
   get summary() { return this.#transcript.threadOf(this.sequence); }
 
-  get isFollowed() { return this.summary?.isFollowed ?? false; }
+  /** @returns {boolean} */
+  get isFollowed() { return actions.get('follow', `${this.sequence}/${this.#transcript.channelId}`)?.args.isFollowed ?? this.summary?.isFollowed ?? false; }
 
   refresh() { return this.#transcript.refreshThreads([this.sequence]); }
 
@@ -79,7 +82,7 @@ export class Thread {
     try {
       if (this.#scanned === 0) {
         const first = await this.#transcript.message(this.sequence);
-        if (first?.threadSequence) window.location.replace(`${threadHash(this.#transcript.channelId, Number(first.threadSequence))}/${this.sequence}`);
+        if (first?.threadSequence) redirect(`${threadHash(this.#transcript.channelId, Number(first.threadSequence))}/${this.sequence}`);
         if (first && isPlain(first)) this.#append([first]);
         else await this.refresh();
         this.#scanned = this.sequence;

@@ -11,7 +11,12 @@ import { TimelineBar } from './timeline_bar.js';
 import { labelOf } from '../people/channel_names.js';
 import { refusalOf } from '../policy/rules.js';
 import { placeFocus } from '../lib/typing_focus.js';
-import { Panel } from '../lib/panel.js';
+import { Panel, isPhone } from '../lib/panel.js';
+import { actions, followThread, markRead } from '../store/actions.js';
+import { dropRepeat, replaceAddress } from '../lib/trail.js';
+import { WAITING } from '../lib/connection.js';
+import { tab } from '../store/state.js';
+import { afterChange, watch } from '../store/effects.js';
 
 /** @typedef {'link' | 'new' | 'top' | 'end'} Start `link`: the reply that the address names */
 
@@ -103,6 +108,11 @@ export class ThreadPanel {
       this.#thread?.receive(/** @type {CustomEvent} */ (event).detail);
       if (this.#thread?.rows.at(-1) !== last) this.#reading?.mayMiss();
     });
+    afterChange(() => tab.isConnected, () => this.follow());
+    watch(() => actions.all('follow'), async (pending, before = []) => {
+      if (pending.length < before.length) await this.#thread?.refresh();
+      this.follow();
+    }, []);
     // A link to the address that is open makes an event of its own, without URLs.
     window.addEventListener('hashchange', ({ newURL }) => { if (!newURL && threadInAddress()) this.#restart(startInAddress()); });
     new ResizeObserver(() => this.#stayAtBottom()).observe(this.#content);
@@ -134,8 +144,9 @@ export class ThreadPanel {
   }
 
   #leave() {
-    window.history.replaceState(null, '', `#${encodeURIComponent(this.#timeline.channelId ?? '')}`);
+    replaceAddress(`#${encodeURIComponent(this.#timeline.channelId ?? '')}`);
     this.follow();
+    if (isPhone.matches) dropRepeat();
   }
 
   /** @param {number} sequence */
@@ -164,7 +175,8 @@ export class ThreadPanel {
   #readingOf(root) {
     const channelId = this.#timeline.channelId ?? '';
     return new ThreadReading({
-      mark: (sequence) => this.#client.call('MarkRead', { channelId, rootSequence: root, sequence }, { retry: true }),
+      mark: (sequence) => (sequence > 0 ? markRead({ channelId, rootSequence: root, sequence }).then(() => ({ sequence: String(sequence) }))
+        : this.#client.call('MarkRead', { channelId, rootSequence: root, sequence }, { retry: true })),
       me: this.#person.name,
       channelMark: () => this.#timeline.readUpTo,
       onStored: () => {
@@ -243,13 +255,11 @@ export class ThreadPanel {
     }
   }
 
-  async #toggleFollow() {
+  #toggleFollow() {
     const thread = this.#thread;
     if (!thread) return;
-    const params = { channelId: this.#timeline.channelId ?? '', rootSequence: thread.sequence, isFollowed: !thread.isFollowed };
-    await this.#attention.attempt(params.isFollowed ? 'You are not following the thread yet' : 'You are still following the thread', () => this.#client.call('FollowThread', params, { retry: true }));
-    thread.refresh();
-    this.#timeline.refreshThread(thread.sequence);
+    const failure = thread.isFollowed ? 'You are still following the thread' : 'You are not following the thread yet';
+    this.#attention.attempt(failure, () => followThread(this.#timeline.channelId ?? '', thread.sequence, !thread.isFollowed));
   }
 
   /** A reply is read once it was on the screen of an attended tab. */
@@ -314,7 +324,7 @@ export class ThreadPanel {
     setText(this.#channel, labelOf({ name: this.#channels.nameOf(channelId), isPrivate: this.#channels.isPrivate(channelId) }));
     const [first] = thread.rows;
     setText(this.#subject, thread.hasFirst ? attributedWords(first.transcript.viewOf(first.message)) : '');
-    setText(this.#note, state === 'loading' ? 'Loading…' : state === 'failed' ? `The replies could not be loaded: ${explain(/** @type {any} */ (thread.error))}.` : '');
+    setText(this.#note, state === 'loading' ? (tab.isConnected ? 'Loading…' : WAITING) : state === 'failed' ? `The replies could not be loaded: ${explain(/** @type {any} */ (thread.error))}.` : '');
     setText(this.#more, state === 'failed' ? 'Retry' : 'Show later replies');
     this.#gone.hidden = thread.hasFirst || state === 'loading' || state === 'failed';
     this.#earlier.hidden = !hasEarlier;

@@ -22,6 +22,7 @@ import { placeFocus } from '../lib/typing_focus.js';
 import { threadCovers } from '../lib/panel.js';
 import { watch } from '../store/effects.js';
 import { place as open, tab } from '../store/state.js';
+import { redirect } from '../lib/trail.js';
 
 const PAGE = 50;
 const STEP = 20; // messages read at once while one scrolls: they are laid out in one frame
@@ -402,7 +403,7 @@ export class Timeline extends EventTarget {
     if (this.#moves !== move) return false;
     const reply = target?.isLink && messages.find((message) => Number(message.sequence) === sequence && staysInThread(message) && isPlain(message));
     if (reply && !threadInAddress()) {
-      window.location.replace(placeOf(this.#channelId, reply));
+      redirect(placeOf(this.#channelId, reply));
       return this.#load(this.#linkTarget(Number(reply.threadSequence)));
     }
     this.onDelivered(messages);

@@ -3,6 +3,7 @@ import { make } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe, field, form } from '../lib/forms.js';
 import { joinAtMidnight, splitAtMidnight } from './hours.js';
 import { section } from '../lib/tabbed_dialog.js';
+import { whenConnected } from '../lib/connection.js';
 
 /** @typedef {import('./hours.js').Hours} Hours */
 /** @typedef {{client: import('../raftogram.js').Client, user: import('../raftogram.js').User, hasMail: boolean}} Options */
@@ -103,8 +104,9 @@ function settingsForm({ client, user, hasMail }, { isMailOff, timeZone, hours })
  * @param {(content: Node[]) => void} show
  */
 export function notificationsTab(options, show) {
-  options.client.call('GetNotifications', {}, CALL_OPTIONS).then(
+  const status = make('p', { class: 'part-note' }, 'Loading…');
+  whenConnected(status, () => options.client.call('GetNotifications', {}, CALL_OPTIONS)).then(
     ({ settings }) => show([settingsForm(options, settings ?? { isMailOff: false, timeZone: '', hours: [] })]),
     (error) => show([make('p', { class: 'part-news', role: 'alert' }, `Your settings could not be loaded. ${describe(error)}`)]));
-  return [make('p', { class: 'part-note' }, 'Loading…')];
+  return [status];
 }

@@ -4,6 +4,7 @@ import { CALL_OPTIONS, button, describe, field, form, input } from '../lib/forms
 import { organization } from './organization.js';
 import { SIDE_PIXELS, loadImage } from '../people/square.js';
 import { section } from '../lib/tabbed_dialog.js';
+import { whenConnected } from '../lib/connection.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 
@@ -87,7 +88,7 @@ function logoSection(client, hasLogo) {
 export function organizationTab({ client }) {
   const status = make('p', { class: 'part-note', role: 'status' }, 'Loading…');
   const element = make('div', {}, status);
-  client.call('GetOrganization', {}, CALL_OPTIONS).then((current) => {
+  whenConnected(status, () => client.call('GetOrganization', {}, CALL_OPTIONS)).then((current) => {
     organization.learn(current);
     const name = input('organization-name', { autocomplete: 'organization', dir: 'auto', value: current.name });
     const action = async () => {

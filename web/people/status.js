@@ -1,5 +1,6 @@
 // A person's status and "do not disturb".
 import { directory } from './directory.js';
+import { actions } from '../store/actions.js';
 
 const ASK_MS = 3000;
 
@@ -11,9 +12,12 @@ const endTime = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numer
  */
 export function statusOf(userId) {
   const user = directory.account(userId);
-  if (!user?.status || user.isDisabled) return null;
-  const untilMs = Number(user.status.untilUnixMs);
-  return untilMs === 0 || untilMs > Date.now() ? user.status : null;
+  const { isDeferred, args } = actions.get('status', userId) ?? {};
+  /** @type {import('../raftogram.js').User['status']} */
+  const status = isDeferred ? (args.text || args.isQuiet) && { isQuiet: false, untilUnixMs: '0', ...args } : user?.status;
+  if (!status || user?.isDisabled) return null;
+  const untilMs = Number(status.untilUnixMs);
+  return untilMs === 0 || untilMs > Date.now() ? status : null;
 }
 
 /**

@@ -5,7 +5,7 @@ import { explain } from '../lib/format.js';
 import { memory } from '../lib/memory.js';
 
 const ONLY_IN_TAB = 'Only while a tab is open';
-const HOME_SCREEN = 'For notifications on this device, tap Share, then "Add to Home Screen", and open the chat from there.';
+export const HOME_SCREEN = 'For notifications on this device, tap Share, then "Add to Home Screen", and open the chat from there.';
 const NOTES = {
   on: 'Also when no tab is open.',
   noAccount: `${ONLY_IN_TAB}: push needs a login with an account.`,
@@ -18,7 +18,7 @@ const PROBLEMS = {
 };
 
 /** Safari on iOS has notifications only for an app on the Home Screen. An iPad calls itself a Mac. */
-const needsHomeScreen = () => window.isSecureContext && !window.Notification &&
+export const needsHomeScreen = () => window.isSecureContext && !window.Notification &&
   /iPhone|iPad|Macintosh/.test(navigator.userAgent) && navigator.maxTouchPoints > 0;
 
 /** @param {ArrayBuffer | null} bytes */
@@ -47,6 +47,23 @@ export async function unsubscribe() {
 
 /** @param {number} count */
 export function showBadge(count) { navigator.setAppBadge?.(count).catch(() => {}); }
+
+/**
+ * @typedef {object} Badge
+ * @property {number} count
+ * @property {number} inboxUnread its part of the count
+ * @property {Record<string, number>} directs the last counted sequences of the unread direct conversations
+ * @property {string[]} privateIds the private channels, whose ids look like those of direct conversations
+ */
+
+/** @param {Badge} badge Shows it, and stores it for worker.js to count on from. */
+export function keepBadge(badge) {
+  showBadge(badge.count);
+  if (!memory.pushUserId) return;
+  navigator.locks.request('raftogram.badge', async () => {
+    if (await caches.has(registrationCache()) && memory.pushUserId) await (await caches.open(registrationCache())).put('push/badge', new Response(JSON.stringify(badge)));
+  }).catch(() => {});
+}
 
 export class Push {
   #client;
@@ -94,12 +111,11 @@ export class Push {
   }
 
   /**
-   * Shows the inbox's count on the app's icon, and closes the pushed notifications of what has been read since, and
+   * Closes the pushed notifications of what has been read since, and
    * those of channels in which deletions have left nothing unread.
    * @param {{inbox: {unread: number}, get: (channelId: string) => {marks?: {read: number, last: number, unread: number} | null} | undefined}} channels
    */
   async review(channels) {
-    showBadge(channels.inbox.unread);
     if (!memory.pushUserId) return;
     for (const notice of await (await ownRegistration())?.getNotifications?.() ?? []) {
       const { channelId, sequence, isThreadOnly } = notice.data ?? {};

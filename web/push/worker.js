@@ -19,6 +19,30 @@ function contentOf(data) {
   }
 }
 
+// If a logout deletes the cache meanwhile, what is put into it is gone too.
+async function registrationCache() {
+  const name = `raftogram.push ${worker.registration.scope}`;
+  return await caches.has(name) ? caches.open(name) : undefined;
+}
+
+/**
+ * A push has the inbox's count, which lacks direct messages. Those are added to what a tab has last counted.
+ * @type {(channelId: string, sequence: number, inboxUnread: number) => Promise<number>}
+ */
+async function countBadge(channelId, sequence, inboxUnread) {
+  const DIRECTS_MAX = 200;
+  const cache = await registrationCache();
+  /** @type {import('./push.js').Badge} */
+  const last = await (await cache?.match('push/badge'))?.json() ?? { count: 0, inboxUnread: 0, directs: {}, privateIds: [] };
+  const isDirect = /^pv[0-9a-f]{32}$/.test(channelId) && !last.privateIds.includes(channelId);
+  const isNew = isDirect && sequence > (last.directs[channelId] ?? 0);
+  const isInInbox = inboxUnread > last.inboxUnread;
+  const count = Math.max(0, last.count - last.inboxUnread) + inboxUnread + Number(isNew && !isInInbox);
+  const directs = Object.fromEntries(Object.entries({ ...last.directs, ...(isNew && { [channelId]: sequence }) }).slice(-DIRECTS_MAX));
+  await cache?.put('push/badge', new Response(JSON.stringify({ ...last, count, inboxUnread, directs })));
+  return count;
+}
+
 /** @param {Content} content */
 async function showPush({ channelId = '', sequence: digits, title = 'raftogram', body = '', url = '', inboxUnread }) {
   const sequence = Number(digits);
@@ -38,7 +62,9 @@ async function showPush({ channelId = '', sequence: digits, title = 'raftogram',
     badge: 'push/badge.png',
     data: { place: url, channelId, sequence, isThreadOnly },
   });
-  if (inboxUnread !== undefined) await navigator.setAppBadge?.(inboxUnread).catch(() => {});
+  if (inboxUnread === undefined || channelId === '') return;
+  const count = await navigator.locks.request('raftogram.badge', () => countBadge(channelId, sequence, inboxUnread)).catch(() => inboxUnread);
+  await navigator.setAppBadge?.(count).catch(() => {});
 }
 
 const RETRY_WAITS_MS = [1000, 4000, 12000]; // browsers stop a worker after about 30 s
@@ -62,9 +88,7 @@ async function callPush(method, request, token) {
 // Firefox's event may name neither the old subscription nor a new one, so push.js has stored what is needed.
 async function renewSubscription() {
   const KEY = 'push/registration';
-  const cacheName = `raftogram.push ${worker.registration.scope}`;
-  // If a logout deletes the cache meanwhile, what is put into it is gone too.
-  const cache = await caches.has(cacheName) ? await caches.open(cacheName) : undefined;
+  const cache = await registrationCache();
   const stored = await (await cache?.match(KEY))?.json();
   if (!stored) return; // notifications are off
   const { token, publicKey } = stored;

@@ -5,6 +5,7 @@ import { catalog } from '../markup/emoji.js';
 import { withEditors } from './search_editors.js';
 import { hitElement } from './search_hit.js';
 import { matchesIn, phrasesOf } from './search_marks.js';
+import { whenConnected } from '../lib/connection.js';
 
 /** @typedef {import('../raftogram.js').SearchHit} SearchHit */
 /** @typedef {import('./search_editors.js').Hit} Hit */
@@ -134,7 +135,7 @@ export class SearchResults {
     const before = new Map(this.#channels.sorted.map(({ channelId }) => [channelId, this.#channels.stateOf([channelId])]));
     try {
       for (let pages = 1; pages <= EMPTY_PAGES_MAX; pages += 1) {
-        const found = await this.#search({ limit: PAGE, pageToken: this.#pageToken });
+        const found = await whenConnected(this.#status, () => this.#search({ limit: PAGE, pageToken: this.#pageToken }));
         const [hits] = await Promise.all([withEditors(this.#client, found.hits), this.#channels.learn(found.hits.map(({ channelId }) => channelId))]);
         this.#closing.signal.throwIfAborted();
         this.#append(found, hits);

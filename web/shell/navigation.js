@@ -7,6 +7,7 @@ import { Panel } from '../lib/panel.js';
 import { threadInAddress } from '../messages/message_rows.js';
 import { flush, watch } from '../store/effects.js';
 import { place, tab } from '../store/state.js';
+import { dropRepeat, pushAddress, replaceAddress, returnTo } from '../lib/trail.js';
 
 const withThreadPanel = onDemand(() => import('../messages/thread_panel.js'), { sheet: new URL('../messages/thread_panel.css', import.meta.url) });
 export const isNarrow = window.matchMedia('(max-width: 760px)');
@@ -34,7 +35,8 @@ export function showChannel() {
   const { channelId, sequence, name, fileId } = placeInAddress();
   if (fileId !== undefined) {
     if (!tab.isIdentified) return; // the address must outlast the login
-    goTo(timeline.channelId ?? '', { replace: true });
+    replaceAddress(`#${encodeURIComponent(timeline.channelId ?? '')}`);
+    showChannel();
     openFile({ fileId });
     return;
   }
@@ -75,10 +77,14 @@ function open(channelId) {
 /** @param {string} channelId */
 export function goTo(channelId, { replace = false } = {}) {
   const address = `#${encodeURIComponent(channelId)}`;
-  if (replace) window.history.replaceState(null, '', address);
-  else window.history.pushState(null, '', address);
+  if (replace || (address === window.location.hash && !window.history.state?.panel)) replaceAddress(address);
+  else pushAddress(address);
   showChannel();
+  if (replace && isNarrow.matches) dropRepeat();
 }
+
+/** The list takes the visit's first entry in the history, so that Back leaves from there. */
+export function showList() { if (isNarrow.matches) returnTo(0, '#'); }
 
 // Without a channel in the address, the last open channel is opened, or a default one, or the first
 // of the list. A phone shows the list instead.
@@ -98,7 +104,7 @@ export function startNavigation(all) {
   parts = all;
   part('back-button').addEventListener('click', (event) => {
     event.preventDefault();
-    goTo('');
+    showList();
   });
   window.addEventListener('popstate', showChannel);
   window.addEventListener('hashchange', showChannel);

@@ -54,6 +54,8 @@ export const tab = store.record({ name: 'tab', isPersisted: false }, {
   name: '', // under which messages are sent
   isLocked: false, // the chat is off the screen until a node accepts a login
   isIdentified: false, // a node has confirmed `session.identity`
+  isConnected: true, // and logged in; unlike `connection`, it has no delay
+  disconnectedAtMs: 0,
   confirmations: 0, // how often
   isSwept: false, // every page of the channel list has arrived
   isListed: false, // the same, since the watch last connected

@@ -5,6 +5,7 @@ import { CALL_OPTIONS, button, describe } from '../lib/forms.js';
 import { labelOf, signOf, titleOf } from '../people/channel_names.js';
 import { nameElement } from '../people/names.js';
 import { deleteForGood, restoreChannel } from './trash.js';
+import { whenConnected } from '../lib/connection.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 /**
@@ -80,7 +81,7 @@ export function trashList({ client, onRestored, mayDelete }) {
   async function load() {
     if (document.activeElement === more) list.focus();
     more.hidden = true;
-    const { channels, hasMore } = await client.call('ListTrash', { afterChannelId, limit: PAGE }, CALL_OPTIONS);
+    const { channels, hasMore } = await whenConnected(status, () => client.call('ListTrash', { afterChannelId, limit: PAGE }, CALL_OPTIONS));
     list.append(...channels.map(rowOf));
     afterChannelId = channels.at(-1)?.channel.channelId ?? afterChannelId;
     more.hidden = !hasMore;

@@ -51,6 +51,7 @@ test('axe finds nothing, and nothing is too wide, on every screen and in both th
       await page.keyboard.press('Escape');
       if (width < 1280) {
         await page.getByRole('link', { name: 'Back to the channels' }).click();
+        await page.locator('#sidebar').waitFor();
         assert.deepEqual(await findings(page), []);
         assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), width);
       }

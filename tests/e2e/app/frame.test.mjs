@@ -215,6 +215,7 @@ test('on a phone the targets have 44 px, and the message box stays above a keybo
   const [head, box] = await Promise.all(['#conversation-head', '#composer'].map((selector) => admin.locator(selector).boundingBox()));
   assert.ok(head.y === 40 && box.y + box.height <= 340, JSON.stringify([head, box]));
   await admin.click('#back-button');
+  await admin.locator('#sidebar').waitFor();
   assert.deepEqual(await small('.sidebar :is(a, button, input)'), []);
   assertNoComplaints(admin);
 });

@@ -1,9 +1,10 @@
 // The parts of the sidebar that need no browser: its arrangement in preferences, and which direct messages are recent.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addSection, applied, arrangementOf, deleteSection, fold, group, move, renameSection, star } from '../../../web/channels/arrangement.js';
+import { addSection, applied, arrangementOf, deleteSection, group, move, renameSection, star } from '../../../web/channels/arrangement.js';
 import { Arranger } from '../../../web/channels/arranger.js';
 import { RecentDirects } from '../../../web/channels/recent_directs.js';
+import { Actions } from '../../../web/store/actions.js';
 import { Slice } from '../../../web/store/store.js';
 
 const always = () => true;
@@ -55,21 +56,25 @@ function device(stored) {
     },
   };
   attention.preferences.replace(stored);
-  return new Arranger({ call: async () => ({ preferences: [...stored].map(([key, value]) => ({ key, value })) }) }, attention);
+  const client = { call: async () => ({ preferences: [...stored].map(([key, value]) => ({ key, value })) }) };
+  const actions = new Actions();
+  const arranger = new Arranger({ client, attention, actions, isListed: always });
+  actions.start({ storage: { actions: [] }, canSend: always, send: ({ args }) => arranger.store(args) });
+  return arranger;
 }
 
 test('a device that is behind keeps the changes of another', async () => {
   const stored = new Map();
   const [laptop, phone] = [device(stored), device(stored)];
-  await laptop.change(star('a', true, always), fold('directs', true));
-  await Promise.all([phone.change(star('b', true, always)), phone.change(fold('channels', true))]);
+  await laptop.change(['star', 'a', true], ['fold', 'directs', true]);
+  await Promise.all([phone.change(['star', 'b', true]), phone.change(['fold', 'channels', true])]);
   assert.deepEqual(arrangementOf(stored), { starred: new Set(['a', 'b']), folded: new Set(['directs', 'channels']), sections: [] });
   assert.deepEqual(phone.arrangement, arrangementOf(stored));
 });
 
 test('a change shows at once, and is taken back if it cannot be stored', async () => {
   const arranger = device(Object.assign(new Map(), { isDown: true }));
-  const storing = arranger.change(star('a', true, always));
+  const storing = arranger.change(['star', 'a', true]);
   assert.ok(arranger.arrangement.starred.has('a'));
   await assert.rejects(storing, /down/);
   assert.equal(arranger.arrangement.starred.size, 0);

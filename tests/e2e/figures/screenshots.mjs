@@ -50,9 +50,11 @@ async function views(colorScheme, size) {
   await page.keyboard.press('Escape');
   await page.getByRole('button', { name: 'Cancel' }).first().click();
   if (size[0] < 760) {
+    const url = page.url();
     await page.getByRole('link', { name: 'Back to the channels' }).click();
+    await page.locator('#sidebar').waitFor();
     await shoot(page, 'channels');
-    await page.goBack();
+    await page.evaluate((address) => { window.location.href = address; }, url);
   }
   for (const [name, show] of Object.entries(DIALOGS)) {
     if (size[0] < 760 && ['Create a channel', 'Your name', 'Cluster'].includes(name)) continue;

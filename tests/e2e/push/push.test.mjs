@@ -195,6 +195,19 @@ test('with no tab open a mention sounds and counts on the icon, and a tap opens 
   await page.goto(`${team.url}#general`);
 });
 
+test('the icon also counts a pushed direct message, once', async () => {
+  const channelId = `pv${'0'.repeat(32)}`;
+  await page.goto('about:blank');
+  for (const [sequence, inboxUnread, badge] of [['1', 0, 1], ['1', 0, 1], ['2', 0, 2], ['3', 1, 3]]) {
+    await worker.evaluate(() => { self.badge = null; });
+    await show(JSON.stringify({ channelId, sequence, inboxUnread }));
+    assert.equal(await until('the badge', () => worker.evaluate(() => self.badge)), badge);
+  }
+  await worker.evaluate(async (tag) => (await self.registration.getNotifications({ tag }))[0].close(), channelId);
+  await page.goto(`${team.url}#general`);
+  await isSubscribed();
+});
+
 test('a tab stays silent about what push was first with, and a pushed notification closes when it is read', async () => {
   const tags = () => worker.evaluate(async () => (await self.registration.getNotifications()).map(({ tag }) => tag));
   await page.evaluate(() => new Promise((held) => { // as if the tab slept

@@ -1,0 +1,51 @@
+// The queue of actions, without a browser.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ACTIONS_MAX, Actions } from '../../../web/store/actions.js';
+
+function tabOf(storage = { actions: [], clusterId: 'one' }) {
+  const tab = { storage, isUp: false, sent: [], refused: [], errors: [], queue: new Actions() };
+  tab.queue.start({
+    storage,
+    canSend: () => tab.isUp,
+    send: async ({ args }) => (tab.errors.length > 0 ? Promise.reject(tab.errors.shift()) : tab.sent.push(args)),
+    onRefused: (_, error) => tab.refused.push(error.reason ?? error.message),
+    onTaken() {},
+  });
+  tab.connect = () => Object.assign(tab, { isUp: true }).queue.resume();
+  return tab;
+}
+
+test('the last action for a key is sent once, whichever tab has made it', async () => {
+  const first = tabOf();
+  const second = tabOf(first.storage);
+  for (const [tab, key, args] of [[first, 'a', 1], [first, 'b', 2], [second, 'a', 3]]) await tab.queue.submit('save', key, args);
+  await second.connect();
+  await first.connect();
+  assert.deepEqual([second.sent, first.sent, first.storage.actions, first.queue.size], [[2, 3], [], [], 0]);
+});
+
+test('a full queue takes only replacements', async () => {
+  const { queue } = tabOf();
+  for (let i = 0; i < ACTIONS_MAX; i += 1) await queue.submit('save', String(i), i);
+  await assert.rejects(queue.submit('save', 'more', 0), /too many/);
+  await queue.submit('save', '0', 1);
+});
+
+test('another cluster, old age and a quota are reported, and hold up nothing', async () => {
+  const tab = tabOf();
+  for (const key of 'abcd') await tab.queue.submit('pin', key, key);
+  tab.storage.actions[0].clusterId = 'earlier';
+  tab.storage.actions[1].atMs = 0;
+  tab.errors.push({ code: 8, reason: 'TOO_MANY_PINS' });
+  await tab.connect();
+  assert.deepEqual([tab.refused, tab.sent], [['CLUSTER_CHANGED', 'it has waited for more than 30 days', 'TOO_MANY_PINS'], ['d']]);
+});
+
+test('an action that times out is deferred and repeated', async (t) => {
+  t.mock.method(globalThis, 'setTimeout', (run) => { queueMicrotask(run); });
+  const tab = Object.assign(tabOf(), { isUp: true, errors: [{ code: 4 }, { code: 14 }] });
+  assert.equal(await tab.queue.submit('save', 'a', 1), false);
+  await new Promise(setImmediate);
+  assert.deepEqual([tab.sent, tab.refused], [[1], []]);
+});

@@ -1,0 +1,107 @@
+// How each kind of store/actions.js is sent, and how a late refusal is reported.
+import { textBefore } from '../channels/read_marks.js';
+import { explain } from '../lib/format.js';
+import { CALL_OPTIONS } from '../lib/forms.js';
+import { memory } from '../lib/memory.js';
+import { movedTo } from '../make_private/moves.js';
+import { directory } from '../people/directory.js';
+import { readInbox } from '../attention/inbox_marks.js';
+import { actions } from '../store/actions.js';
+import { watch } from '../store/effects.js';
+import { place, slices, tab } from '../store/state.js';
+
+/** @typedef {import('../app.js').Parts} Parts */
+/** @typedef {import('../store/actions.js').Action} Action */
+/** @typedef {(parts: Parts, args: any, action: Action) => Promise<unknown>} Send also puts the result into the store */
+
+/** @type {Send} Joins, leaves, or closes a direct conversation. */
+async function setListed({ client, channels, attention }, { channelId, isListed, isDirect, lastSequence }, { isDeferred }) {
+  if (isListed) return channels.add((await client.call('JoinChannel', { channelId }, CALL_OPTIONS)).channel, true);
+  if (!isDirect) {
+    await client.call('LeaveChannel', { channelId }, CALL_OPTIONS);
+  } else if (isDeferred) {
+    const { rows: [row] } = await client.call('ListUnread', { afterChannelId: textBefore(channelId), limit: 1 }, CALL_OPTIONS);
+    const isReopened = Number(row?.lastSequence) > lastSequence && Number(row?.unread) > 0; // as a later message would have done
+    if (row?.channelId !== channelId || isReopened) return undefined;
+    await attention.keepSettings(channelId, { level: row.notify, isHidden: true });
+  } else {
+    await attention.keepSettings(channelId, { isHidden: true });
+  }
+  return channels.unlist([channelId]);
+}
+
+/** @type {Record<string, {failure: (args: any) => string, send: Send}>} An empty failure is not reported. */
+const KINDS = {
+  save: { failure: () => 'Your saved messages were not changed', send: ({ attention }, { value }, { key }) => attention.prefer(key, value) },
+  theme: { failure: () => 'The theme was not stored', send: ({ attention }, { theme }) => attention.prefer('web.theme', theme) },
+  arrange: { failure: () => 'Your sidebar was not changed', send: ({ sidebar }, steps) => sidebar.arranger.store(steps) },
+  listed: { failure: ({ isListed }) => (isListed ? 'You have not joined the channel' : 'You have not left the conversation'), send: setListed },
+  level: {
+    failure: () => 'A conversation’s notifications were not changed',
+    send: ({ attention }, { channelId, level }) => attention.keepSettings(channelId, { level }).then(() => slices.levels.set(channelId, level)),
+  },
+  pin: {
+    failure: ({ isPinned }) => `The message was not ${isPinned ? 'pinned' : 'unpinned'}`,
+    async send({ client, attention }, pin) {
+      await client.call('SetPinned', pin, CALL_OPTIONS);
+      if (pin.channelId === place.channelId) await attention.listPins().catch(() => {});
+    },
+  },
+  follow: {
+    failure: ({ isFollowed }) => `You are ${isFollowed ? 'not' : 'still'} following the thread`,
+    send: ({ client, attention }, args) => client.call('FollowThread', args, CALL_OPTIONS).then(() => attention.threadChanged(args.channelId, args.rootSequence)),
+  },
+  read: {
+    failure: () => '', // what is gone is not unread either
+    async send({ client, attention }, mark, { isDeferred }) {
+      await client.call('MarkRead', mark, CALL_OPTIONS);
+      if (isDeferred && mark.rootSequence) attention.threadChanged(mark.channelId, mark.rootSequence);
+    },
+  },
+  readInbox: {
+    failure: () => 'The inbox was not marked as read',
+    send: ({ client, attention }, { untilMs }, { isDeferred }) => readInbox(client, CALL_OPTIONS, (mark) => {
+      if (mark.rootSequence) attention.threadChanged(mark.channelId, mark.rootSequence);
+    }, isDeferred ? untilMs : Infinity),
+  },
+  status: {
+    failure: () => 'Your status was not changed',
+    async send({ client, people }, status, { isDeferred }) {
+      const hasEnded = isDeferred && Number(status.untilUnixMs) > 0 && Number(status.untilUnixMs) <= Date.now();
+      directory.learn([(await client.call('SetStatus', hasEnded ? {} : status, CALL_OPTIONS)).user]);
+      if (isDeferred) people.renamed();
+    },
+  },
+};
+
+/** @type {(parts: Parts, action: Action) => Promise<unknown>} A kind of a later release is dropped. */
+const send = async (parts, action) => KINDS[action.kind]?.send(parts, action.args, action).catch((error) => {
+  if (!movedTo(error) || action.kind === 'listed') throw error; // leaving a private channel needs a confirmation
+  return KINDS[action.kind].send(parts, { ...action.args, channelId: movedTo(error) }, action);
+});
+
+/** @param {Parts} parts */
+export function startActions(parts) {
+  const { client, attention, sidebar } = parts;
+  const refusals = new Set(); // since the last connection
+  const canSend = () => tab.isConnected && tab.isIdentified && !tab.isLocked;
+  tab.isConnected = false;
+  client.on('hello', () => { tab.isConnected = true; });
+  client.on('state', ({ state }) => {
+    if (state === 'open') return;
+    if (tab.isConnected) tab.disconnectedAtMs = Date.now();
+    tab.isConnected = false;
+    refusals.clear();
+  });
+  actions.start({
+    storage: memory,
+    canSend,
+    send: (action) => send(parts, action),
+    onTaken: () => attention.refresh(),
+    onRefused({ kind, args }, error) {
+      const failure = KINDS[kind]?.failure(args);
+      if (failure) sidebar.tell([...refusals.add(`${failure}: ${explain(error)}.`)].join(' '));
+    },
+  });
+  watch(() => [canSend(), memory.subject], () => actions.resume());
+}

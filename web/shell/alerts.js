@@ -1,0 +1,138 @@
+// Tells of direct messages, mentions and replies outside the open conversation: with a count on the back arrow and on
+// the app's icon, and with a brief notice that screen readers announce. It quotes no text, which could be deleted.
+import { make, part, setText } from '../lib/dom.js';
+import { plural } from '../lib/format.js';
+import { memory } from '../lib/memory.js';
+import { placeOf, threadInAddress } from '../messages/message_rows.js';
+import { isOutsideHours } from '../notifications/hours.js';
+import { labelOf } from '../people/channel_names.js';
+import { isQuiet } from '../people/status.js';
+import { keepBadge } from '../push/push.js';
+import { derive, follow, watch } from '../store/effects.js';
+import { place, session, slices, tab } from '../store/state.js';
+import { showList } from './navigation.js';
+import { Panel } from '../lib/panel.js';
+
+/** @typedef {import('../app.js').Parts} Parts */
+/** @typedef {{channelId: string, address: string, text: string}} Alert */
+
+const GATHER_MS = 500; // what a reconnect brings makes one notice
+const SHOWN_MS = 6000; // also the least time between two
+const ITEMS_MAX = 20; // of the inbox, for one notice
+
+class Alerts {
+  #parts;
+  /** @type {Map<string, {last: number, mentions: number}> | undefined} */
+  #seen;
+  #inboxUnread = 0;
+  #newItems = 0;
+  /** @type {Set<string>} */
+  #channelIds = new Set();
+  #isBusy = false;
+  #link = make('a', { class: 'alert-notice', id: 'alert-notice', hidden: '' });
+  #spoken = make('div', { class: 'visually-hidden', id: 'alert-announcer', 'aria-live': 'polite' });
+
+  /** @param {Parts} parts */
+  constructor(parts) {
+    this.#parts = parts;
+    part('app').append(this.#link, this.#spoken);
+    this.#link.addEventListener('click', (/** @type {Event} */ event) => {
+      if (this.#link.hash !== '') return;
+      event.preventDefault();
+      this.#show();
+      Panel.dismissAll();
+      showList();
+    });
+    watch(() => [tab.isListed, slices.counts.version, session.inboxUnread], () => this.#compare());
+    watch(() => [place.address, tab.isLocked], () => this.#show());
+    watch(() => parts.channels.size, (size, before = 0) => { if (size < before) this.#show(); }); // it may name the lost one
+  }
+
+  /** What the first list brings is not new, nor is what the user marks as unread. */
+  #compare() {
+    if (!tab.isListed) return;
+    const before = this.#seen;
+    this.#seen = new Map(slices.counts.values().map(({ channelId, marks, lastSequence, mentions }) => [channelId, { last: marks?.last ?? lastSequence, mentions }]));
+    if (before) this.#newItems += Math.max(0, session.inboxUnread - this.#inboxUnread);
+    this.#inboxUnread = session.inboxUnread;
+    for (const [channelId, { last, mentions }] of before ? this.#seen : []) {
+      const known = before?.get(channelId) ?? { last: 0, mentions: 0 };
+      if (last > known.last && mentions > known.mentions) this.#channelIds.add(channelId);
+    }
+    this.#tell();
+  }
+
+  async #tell() {
+    if (this.#isBusy || this.#channelIds.size + this.#newItems === 0) return;
+    this.#isBusy = true;
+    await new Promise((done) => { setTimeout(done, GATHER_MS); });
+    const alerts = await this.#collect();
+    if (alerts.length > 0) {
+      this.#show(alerts.length === 1 ? alerts[0] : { address: '#', text: `New messages for you in ${plural(alerts.length, 'conversation')}` });
+      await new Promise((done) => { setTimeout(done, SHOWN_MS); });
+      this.#show();
+    }
+    this.#isBusy = false;
+    this.#tell();
+  }
+
+  /** @returns {Promise<Alert[]>} one for each conversation */
+  async #collect() {
+    const { client, channels } = this.#parts;
+    const [counted, limit] = [[...this.#channelIds], Math.min(this.#newItems, ITEMS_MAX, session.inboxUnread)];
+    this.#channelIds.clear();
+    this.#newItems = 0;
+    if (document.hidden) return [];
+    const page = limit > 0 ? await client.call('ListInbox', { unreadOnly: true, limit }).catch(() => null) : null;
+    const found = [
+      ...(page?.items ?? []).map(({ channelId, message, reason }) =>
+        ({ channelId, address: placeOf(channelId, message), thread: message.isThreadOnly ? Number(message.threadSequence) : 0, isReply: reason === 'REPLY' })),
+      ...counted.filter((channelId) => channels.get(channelId)?.mentions > 0)
+        .map((channelId) => ({ channelId, address: `#${encodeURIComponent(channelId)}`, thread: 0, isReply: false })),
+    ];
+    const due = () => found.filter(({ channelId, thread }) => !memory.isMuted(channelId) && !(channelId === place.channelId && [0, threadInAddress()].includes(thread)));
+    if (due().length === 0) return [];
+    const [isBusy, isOff] = await Promise.all([isQuiet(tab.name), isOutsideHours(client), channels.learn(due().map(({ channelId }) => channelId))]);
+    if (isBusy || isOff || tab.isLocked) return [];
+    return [...new Map(due().map((item) => [item.channelId, item])).values()].flatMap(({ channelId, address, isReply }) => {
+      const channel = channels.about(channelId);
+      if (!channel) return [];
+      const text = channel.isDirect ? `New direct message: ${channel.name}` : `New ${isReply ? 'reply' : 'mention'} in ${labelOf({ ...channel, name: channels.nameOf(channelId) })}`;
+      return [{ channelId, address, text }];
+    });
+  }
+
+  /** A sidebar that is in view shows it already. */
+  #show({ address, text } = { address: '', text: '' }) {
+    this.#link.hidden = text === '' || (part('sidebar').offsetParent !== null && !part('sidebar').inert);
+    this.#link.setAttribute('href', address);
+    setText(this.#link, this.#link.hidden ? '' : text);
+    setText(this.#spoken, text);
+  }
+}
+
+/** @param {Parts} parts */
+export function startAlerts(parts) {
+  const { channels } = parts;
+  new Alerts(parts);
+  /** @param {{channelId: string, isDirect: boolean}} counts */
+  const isSilent = ({ channelId, isDirect }) => isDirect && memory.isMuted(channelId);
+  /** @param {(counts: any) => boolean} isLeftOut */
+  const countWithout = (isLeftOut) => channels.unread.filter(isLeftOut).reduce((left, { mentions }) => left - mentions, channels.totals.mentions);
+  follow(() => {
+    const count = countWithout((counts) => isSilent(counts) || counts.channelId === place.channelId);
+    part('back-count').hidden = count === 0;
+    setText(part('back-count'), count > 99 ? '99+' : String(count));
+    part('back-button').setAttribute('aria-label', `Back to the channels${count > 0 ? `, ${count} new for you` : ''}`);
+  });
+  const badge = derive(() => tab.isSwept && !tab.isLocked && {
+    count: countWithout(isSilent),
+    inboxUnread: session.inboxUnread,
+    directs: Object.fromEntries(channels.unread.filter(({ isDirect }) => isDirect).map(({ channelId, lastSequence }) => [channelId, lastSequence])),
+    privateIds: channels.sorted.filter(({ isPrivate, isDirect }) => isPrivate && !isDirect).map(({ channelId }) => channelId),
+  });
+  // Without a connection, the service worker knows better.
+  const keep = () => { if (badge.value && tab.isConnected) keepBadge(badge.value); };
+  watch(() => [badge.value, tab.isConnected], keep);
+  document.addEventListener('visibilitychange', keep);
+}
