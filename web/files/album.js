@@ -51,6 +51,9 @@ export class Album {
    */
   beside({ fileId }, step) { return this.#photos[this.#photos.findIndex(({ file }) => file.fileId === fileId) + step]?.file; }
 
+  /** @param {string} fileId */
+  has(fileId) { return this.#photos.some(({ file, message }) => message && file.fileId === fileId); }
+
   /** @param {number} step */
   isComplete(step) { return this.#ends.get(step)?.isComplete ?? true; }
 

@@ -214,7 +214,7 @@ export function forgetFiles(files = []) {
   if (files.length > 0) forget((fileId) => files.some((file) => file.fileId === fileId));
 }
 
-/** Erases what the page holds of all files that no message on it shows. */
+/** Erases what the page holds of all files that neither a message nor the viewer shows. */
 export function forgetHiddenFiles() {
-  forget((fileId) => !document.querySelector(`#app:not([hidden]) .attachments [data-file-id="${CSS.escape(fileId)}"]`));
+  forget((fileId) => !viewer?.isInAlbum(fileId) && !document.querySelector(`#app:not([hidden]) .attachments [data-file-id="${CSS.escape(fileId)}"]`));
 }

@@ -80,8 +80,10 @@ class Viewer {
       this.#setZoom(this.#isZoomed);
       if (isPinched()) this.#loadOriginal();
     }, { signal });
-    // The timeline reports only the files of the rows that it has drawn.
-    timeline?.addEventListener('change', () => forgetFiles(this.#album.takeGone()), { signal });
+    timeline?.addEventListener('change', () => {
+      forgetFiles(this.#album.takeGone()); // the timeline reports only the files of the rows that it has drawn
+      if (timeline.channelId === null) this.close(); // also if it opens again: the album would miss deletions
+    }, { signal });
     document.body.append(this.#dialog);
     this.#show(file, 0);
     this.#dialog.showModal();
@@ -95,6 +97,9 @@ class Viewer {
     this.#shown.abort();
     if (current === this) current = null;
   }
+
+  /** @param {string} fileId */
+  has(fileId) { return this.#album.has(fileId); }
 
   get #isZoomed() { return this.#zoom.getAttribute('aria-pressed') === 'true'; }
 
@@ -219,6 +224,9 @@ export function openViewer(box, file, timeline) {
   current?.close();
   current = new Viewer(box, file, timeline);
 }
+
+/** @param {string} fileId */
+export const isInAlbum = (fileId) => current?.has(fileId);
 
 /** @param {(fileId: string) => boolean} isMeant */
 export function closeViewer(isMeant) {

@@ -221,10 +221,27 @@ test('swipes lead beyond the loaded messages, and the viewer closes with the mes
     await viewed(name).waitFor();
   }
   assert.equal(await box('far.jpg').count(), 0);
+  await client.call('CreateChannel', { channelId: 'aside' }); // leaving it erases the files that no row shows, as a reconnection does
+  for (const [method, state] of [['JoinChannel', 'attached'], ['LeaveChannel', 'detached']]) {
+    await client.call(method, { channelId: 'aside' });
+    await page.locator('#sections a[href="#aside"]').waitFor({ state });
+  }
   await page.keyboard.press('ArrowLeft');
   await page.getByText('No earlier photos.').waitFor();
   await client.send({ channelId: 'album', kind: 'DELETE', targetSequence: far.sequence });
   await viewerClosed();
+});
+
+test('the viewer closes with a private channel that is gone', async () => {
+  const address = page.url();
+  const { channel: { channelId } } = await client.call('CreatePrivateChannel', { name: 'Secret' });
+  await post(channelId, 'secret.jpg');
+  await page.goto(`${team.url}#${encodeURIComponent(channelId)}`);
+  await box('secret.jpg').tap();
+  await hasWidth(viewed('secret.jpg'), 1600);
+  await client.call('DeleteChannel', { channelId });
+  await viewerClosed();
+  await page.goto(address);
 });
 
 test('a pinch zooms and turns no page, and going back only closes the viewer', async () => {
