@@ -7,6 +7,7 @@ const SHARES_MAX = 3;
 const SHARE_FILES_MAX = 10; // of a message
 const SHARE_MIB_MAX = 128;
 const SHARE_TEXT_MAX = 16000;
+const SHARE_KEPT_MS = 24 * 3600000; // also in shares.js
 
 /** @param {string} problem never from the request */
 const refuseShare = (problem) => new Response(`<!doctype html><html lang="en"><meta name="viewport" content="width=device-width, initial-scale=1">
@@ -38,6 +39,7 @@ async function takeShare(request) {
   for (const file of files) share.append('files', file);
   return navigator.locks.request('raftogram.shares', async () => {
     const cache = await caches.open(`raftogram-shares${new URL(SHARE_ROOT).pathname}`);
+    for (const key of await cache.keys()) if (Number(new URL(key.url).searchParams.get('at')) < Date.now() - SHARE_KEPT_MS) await cache.delete(key);
     if ((await cache.keys()).length >= SHARES_MAX) return refuseShare('Earlier shares are waiting in the chat. Add or discard them, then share again.');
     await cache.put(`${SHARE_TARGET}?at=${Date.now()}&id=${crypto.randomUUID()}`, new Response(share));
     return Response.redirect(SHARE_ROOT, 303);

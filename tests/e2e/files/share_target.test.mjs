@@ -16,10 +16,15 @@ let client;
 let page;
 let target;
 
-async function logIn() {
-  await page.getByLabel('Username', { exact: true }).fill('ann');
+async function logIn(userId = 'ann') {
+  await page.getByLabel('Username', { exact: true }).fill(userId);
   await page.getByLabel('Password', { exact: true }).fill(PASSWORD);
   await page.keyboard.press('Enter');
+}
+
+async function revokeSession() {
+  const token = await page.evaluate(() => JSON.parse(Object.entries(localStorage).find(([key]) => key.startsWith('raftogram.session'))[1]).token);
+  await team.connect({ getToken: () => token }).call('Logout', {}, { retry: true });
 }
 
 before(async () => {
@@ -83,8 +88,7 @@ test('a share outlasts an outage and a login', async () => {
   await share({ text: 'in a tunnel' });
   await bar('in a tunnel').waitFor();
   await team.cluster.nodes[0].process.resume();
-  const token = await page.evaluate(() => JSON.parse(Object.entries(localStorage).find(([key]) => key.startsWith('raftogram.session'))[1]).token);
-  await team.connect({ getToken: () => token }).call('Logout', {}, { retry: true });
+  await revokeSession();
   await logIn();
   await bar('in a tunnel').waitFor();
   await page.evaluate(async () => { await navigator.serviceWorker.ready; });
@@ -102,6 +106,25 @@ test('a share beyond the limits is refused with the reason, and displaces none',
   await button('Discard').tap();
   await bar('second share').waitFor();
   assert.equal(await waiting(), 2);
+});
+
+test('another account is not offered the shares', async () => {
+  await team.register((await client.call('CreateInvite', { roles: ['member'] })).code, 'bob');
+  await revokeSession();
+  await logIn('bob');
+  await until('the erasure', async () => await waiting() === 0);
+  assert.equal(await page.locator('.share-bar').count(), 0);
+  await until('the kept document', () => page.evaluate(async () => Boolean(await navigator.serviceWorker.ready && await caches.match('./', { ignoreVary: true }))));
+});
+
+test('shares from over a day ago make way for a new one', async () => {
+  await page.evaluate(async () => {
+    const cache = await caches.open('raftogram-shares/chat/');
+    for (const id of [1, 2, 3]) await cache.put(`share-target?at=${Date.now() - 25 * 3600000}&id=${id}`, new Response(''));
+  });
+  await share({ text: 'of today' });
+  await bar('of today').waitFor();
+  assert.equal(await waiting(), 1);
 });
 
 test('a logout erases the shares, and the node then explains why the next one has failed', async () => {
