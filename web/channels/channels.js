@@ -33,6 +33,8 @@ const MISSES_MAX = 1000; // the oldest are forgotten
 const MISS_MS = 15 * 60_000;
 const IMPORT_MIN = 20; // entries that arrive at once, and are not unread
 const IMPORT_PAUSE_MS = 1500; // after the last sign of an import
+const IMPORT_READS_MAX = 5; // in IDLE_MS, since any member can cause the signs
+const IMPORT_LONG_PAUSE_MS = 60_000; // after those
 
 const { channels: listed, counts, otherChannels: others, levels } = slices;
 
@@ -88,6 +90,7 @@ export class Channels {
   #totals = computed(() => this.#sum());
   #slugs = computed(() => new Map([...others.values(), ...this.sorted].filter(isPublic).map(({ name, channelId }) => [slug(name), channelId])));
   #importTimer = null;
+  #importReads = 0; // in this IDLE_MS
   #current = '';
   #after = ''; // begin of the next page
   #isAsking = false;
@@ -117,7 +120,10 @@ export class Channels {
     this.onMoved = onMoved;
     this.wantsJoined = wantsJoined;
     this.hasUnsentIn = hasUnsentIn;
-    setInterval(() => { this.#seeks = 0; }, IDLE_MS);
+    setInterval(() => {
+      this.#seeks = 0;
+      this.#importReads = 0;
+    }, IDLE_MS);
     setInterval(() => { if (!document.hidden) tab.polls += 1; }, POLL_HIDDEN_MS);
     this.#person = person;
     this.onUpdate = onUpdate;
@@ -252,7 +258,8 @@ export class Channels {
       this.#misses.clear();
       tab.polls += 1;
       tab.imports += 1;
-    }, IMPORT_PAUSE_MS);
+      this.#importReads += 1;
+    }, this.#importReads < IMPORT_READS_MAX ? IMPORT_PAUSE_MS : IMPORT_LONG_PAUSE_MS);
   }
 
   // A text that changes when messages of these channels may have. Those that are not listed are not watched.

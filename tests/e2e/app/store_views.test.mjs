@@ -68,3 +68,27 @@ test('a message redraws only its row; a restored copy is drawn without a connect
   assert.doesNotMatch(await page.locator('#sections').innerText(), /Starred|left|Secret|2/i);
   assert.equal(await restore(page, copy), false);
 });
+
+test('repeated signs of an import cause only a few reads', async () => {
+  const page = await scene.open(scene.bob, '#general');
+  await page.clock.install();
+  await page.reload();
+  await page.locator('#timeline[aria-busy=false]').waitFor();
+  await see(page, '#sections', 'general');
+  const reads = await page.evaluateHandle(async () => {
+    const { client } = await window.importApp();
+    const [call, counter] = [client.call.bind(client), { count: 0 }];
+    client.call = (method, ...rest) => {
+      if (method === 'ListPreferences') counter.count += 1;
+      return call(method, ...rest);
+    };
+    return counter;
+  });
+  for (let i = 0; i < 9; i += 1) {
+    await scene.channel(`sign${i}`);
+    await see(page, '#sections', `sign${i}`);
+    await page.clock.fastForward(1500);
+  }
+  const { count } = await reads.jsonValue();
+  assert.ok(count >= 5 && count <= 7, `${count} reads`); // the poll and a reconnection may add one each
+});
