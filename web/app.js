@@ -24,6 +24,8 @@ import { memory } from './lib/memory.js';
 import { makeMenu, showMenu } from './lib/menu.js';
 import { MessageActions } from './messages/message_actions.js';
 import { NoticeSettings } from './channels/notice_settings.js';
+import { OfflineCopy } from './offline/offline_copy.js';
+import { loadSession } from './accounts/session.js';
 import { onDemand } from './lib/on_demand.js';
 import { organization } from './organization/organization.js';
 import { Outbox } from './compose/outbox.js';
@@ -90,8 +92,11 @@ const people = new People({
 });
 const marks = new ReadMarks({ client, person });
 const noticeSettings = new NoticeSettings();
+export const copy = new OfflineCopy({ client, login, storedSession: loadSession });
+copy.restored.then(() => channels.unread.forEach(({ channelId }) => channels.recount(channelId))); // some were read offline
 
 export const timeline = new Timeline({
+  copy,
   firstChannelId: placeInAddress().channelId,
   client,
   memory,
@@ -291,6 +296,7 @@ function forget(isLost) {
 // or may no longer be read, whose drafts stay.
 function withdraw(isGone) {
   departures.withdrawn(isGone);
+  copy.tails.drop(isGone);
   notices?.forget(isGone);
   composer.forgetFiles(isGone);
   search.panel?.forget(isGone);
@@ -302,7 +308,10 @@ function withdraw(isGone) {
   switcher?.refreshSwitcher();
 }
 
-function moved(oldId, newId) { departures.moved(oldId, newId); }
+function moved(oldId, newId) {
+  copy.tails.drop((channelId) => channelId === oldId);
+  departures.moved(oldId, newId);
+}
 
 // ---- writing ------------------------------------------------------------------------------------
 

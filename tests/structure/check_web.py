@@ -21,7 +21,7 @@ LAYERS = [
     {"backups"},
     {"cluster", "files", "markup", "people", "push"},
     {"admin_events", "groups", "guests", "mail", "make_private", "notifications", "organization", "policy",
-     "renewal", "second_factor", "trash"},
+     "offline", "renewal", "second_factor", "trash"},
     {"messages"},
     {"compose", "search", "share"},
     {"accounts"},

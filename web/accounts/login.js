@@ -7,6 +7,7 @@ import { LoginScreen } from './login_screen.js';
 import { leaveSession, logOut } from './logout.js';
 import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
+import { eraseCopy } from '../offline/vault.js';
 import { Renewal } from '../renewal/renewal.js';
 import { loadSession, saveSession, tabNotes, watchSession } from './session.js';
 import { session as known, tab } from '../store/state.js';
@@ -99,6 +100,7 @@ export class Login {
     const hasAccounts = this.#client.hello?.hasAccounts === true;
     memory.hasAccounts = hasAccounts;
     if (!hasAccounts) forgetInvite();
+    if (!hasAccounts || this.#client.hello.forbidsOfflineCopy) eraseCopy();
     if (hasPendingLink()) return this.#ask({ reason, tokenUrl }, '');
     if (this.#session && hasAccounts) return this.#sessionToken(reason, rejectedToken);
     const token = kept();
@@ -165,6 +167,7 @@ export class Login {
   demandSecondFactor() {
     if (this.#isEnding || !this.#session) return;
     this.#client.close();
+    eraseCopy();
     this.#onLock();
     this.#screen.demandSecondFactor(this.#client, this.#session, () => this.logOut());
   }

@@ -6,6 +6,7 @@ import { button, field, form, input, passwordField } from '../lib/forms.js';
 import { forgetInvite, pendingConfirmation } from './invite_link.js';
 import { mail } from '../mail/mail.js';
 import { loadSheet } from '../lib/on_demand.js';
+import { isSharedComputer, setSharedComputer } from '../offline/lease.js';
 import { organization } from '../organization/organization.js';
 import { loadSession, tabNotes } from './session.js';
 
@@ -53,6 +54,17 @@ const lead = (text) => make('p', { id: 'login-why' }, text);
 
 /** @param {string} words precede the organization's name */
 const named = (words) => make('span', {}, words, organization.nameElement());
+
+/**
+ * The choice is stored at once, so it also holds for single sign-on, and for the next person.
+ * @param {Client} client
+ */
+function sharedChoice({ hello }) {
+  const box = make('input', { type: 'checkbox', id: 'login-shared', 'aria-describedby': 'login-shared-note', checked: isSharedComputer() ? '' : null });
+  box.addEventListener('change', () => setSharedComputer(box.checked));
+  return hello?.forbidsOfflineCopy ? null : make('div', { class: 'login-shared' }, make('label', {}, box, 'This is a shared computer'),
+    make('small', { id: 'login-shared-note' }, 'Keeps no copy for reading offline. Remember to log out.'));
+}
 
 export class LoginScreen {
   #element = make('main', { class: 'login-screen' });
@@ -112,7 +124,7 @@ export class LoginScreen {
       make('dialog', { id: 'login-dialog', open: '', 'aria-labelledby': 'login-title', 'aria-describedby': 'login-why' },
         organization.logoElement(48), make('h1', { id: 'login-title' }, title), ...content));
     document.body.append(this.#element);
-    this.#element.querySelector('#login-sign-on, input:not([readonly])')?.focus();
+    this.#element.querySelector('#login-sign-on, input:not([readonly], #login-shared)')?.focus();
   }
 
   /** @param {import('../raftogram.js').LoginResult} result */
@@ -145,9 +157,9 @@ export class LoginScreen {
     this.#show(named('Log in to '),
       lead(SESSION_ENDS[tabNotes.take('ended')] ?? window.location.host),
       alert(signOnError && `Single sign-on failed: ${signOnError}`),
-      signOn, signOn && make('p', { class: 'part-note', id: 'login-hint' }, PASSWORD_FIRST), signOn && make('p', { class: 'login-or' }, 'or'),
+      signOn && sharedChoice(client), signOn, signOn && make('p', { class: 'part-note', id: 'login-hint' }, PASSWORD_FIRST), signOn && make('p', { class: 'login-or' }, 'or'),
       form({ id: 'login-form', submit: 'Log in', action, look: signOn ? '' : 'primary' },
-        field('Username', username, 'or your email address'), password.element, code.element),
+        field('Username', username, 'or your email address'), password.element, code.element, signOn ? null : sharedChoice(client)),
       make('footer', {}, help, button('Use a token instead', () => this.#showToken({ ...question, reason: '' }), 'text-button')));
   }
 
@@ -239,7 +251,7 @@ export class LoginScreen {
     const isSwitch = currentUserId !== '' && currentUserId !== userId;
     this.#show(userId ? 'Choose your password' : named('Join '),
       lead(isSwitch ? `${purpose} Continuing logs ${currentUserId} out of this browser.` : purpose),
-      module?.inviteForm(client, invite, (result) => this.#loggedIn(result)) ?? alert(NOT_LOADED),
+      module?.inviteForm(client, invite, (result) => this.#loggedIn(result), sharedChoice(client)) ?? alert(NOT_LOADED),
       make('footer', {}, button(currentUserId ? `Stay logged in as ${currentUserId}` : 'I already have a login', dismiss, 'text-button')));
   }
 }

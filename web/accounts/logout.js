@@ -1,6 +1,7 @@
 // Ends the session in this browser. The document is reloaded, so nothing of the user stays in memory.
 import { connect } from '../raftogram.js';
 import { memory } from '../lib/memory.js';
+import { eraseCopy } from '../offline/vault.js';
 import { OutboxStore } from '../compose/outbox_store.js';
 import { forgetRegistration, showBadge, unsubscribe } from '../push/push.js';
 import { loadSession, removeSession, saveSession, tabNotes } from './session.js';
@@ -62,6 +63,7 @@ async function erase(subject) {
  */
 export async function logOut(client, session, next) {
   client.close();
+  eraseCopy();
   const revoked = revoke(client, session.token);
   const erased = erase();
   if (next) saveSession(next);
@@ -81,6 +83,7 @@ export async function logOut(client, session, next) {
  */
 export async function leaveSession(client, session, reason) {
   client.close();
+  eraseCopy();
   removeSession(session, reason);
   const next = loadSession();
   if (!next) tabNotes.set('ended', reason);

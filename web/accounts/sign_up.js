@@ -39,8 +39,9 @@ function suggestUserId(client, name, username) {
  * @param {Client} client
  * @param {import('./invite_link.js').Invite} invite
  * @param {(result: import('../raftogram.js').LoginResult) => void} onDone
+ * @param {HTMLElement | null} choice stands above the button
  */
-export function inviteForm(client, { code, userId }, onDone) {
+export function inviteForm(client, { code, userId }, onDone, choice) {
   const name = input('invite-name', { name: 'name', autocomplete: 'name', dir: 'auto' });
   const username = newUsernameInput('invite-username', 'username');
   const password = passwordField('invite-password', 'Password', 'new-password');
@@ -66,5 +67,5 @@ export function inviteForm(client, { code, userId }, onDone) {
   };
   return form({ id: 'invite-form', submit: userId ? 'Set password' : 'Create account', action },
     userId ? null : field('Display name', name, 'what others see'),
-    field('Username', username, userId ? 'you log in with this' : USERNAME_RULE), password.element, step.element);
+    field('Username', username, userId ? 'you log in with this' : USERNAME_RULE), password.element, step.element, choice);
 }

@@ -75,7 +75,7 @@ export class Attention {
     setInterval(refresh, REFRESH_MS);
     afterChange(() => tab.imports, () => this.refresh());
     watch(() => this.#channel?.channelId, () => {
-      place.pins = new Set();
+      place.pins = new Set(slices.pins.get(this.#channel?.channelId ?? '')?.sequences);
       this.#warnings?.clear();
       this.#loadPins();
     });
@@ -179,7 +179,10 @@ export class Attention {
   clear() { this.#panel?.clear(); }
 
   /** @param {(channelId: string) => boolean} isGone */
-  forget(isGone) { this.#panel?.forget(isGone); }
+  forget(isGone) {
+    this.#panel?.forget(isGone);
+    slices.pins.replace([], isGone);
+  }
 
   /** @param {import('./list_panel.js').Name} name */
   #toggleList(name) {
@@ -273,13 +276,19 @@ export class Attention {
   /** @type {(sequence: number, isPinned: boolean) => Promise<boolean>} In the open channel. */
   setPinned(sequence, isPinned) { return actions.submit('pin', `${sequence}/${place.channelId}`, { channelId: place.channelId, sequence, isPinned }); }
 
-  async #loadPins() { if (this.isOn) await this.listPins().catch(() => {}); } // the panel shows the error
+  // The panel shows the error.
+  async #loadPins() { if (this.isOn) await this.listPins(slices.pins.get(this.#channel?.channelId ?? '')?.tag).catch(() => {}); }
 
-  async listPins() {
+  /** @param {string} knownTag of pins that need not be listed again */
+  async listPins(knownTag = '') {
     const channelId = this.#channel?.channelId;
     if (!channelId) return [];
-    const { pins } = await this.parts.client.call('ListPins', { channelId });
-    if (channelId === this.#channel?.channelId) place.pins = new Set(pins.map(({ message }) => Number(message.sequence)));
+    const { result, tag } = await this.parts.client.readIfChanged('ListPins', { channelId }, knownTag);
+    if (!result) return [];
+    const { pins } = result;
+    const sequences = pins.map(({ message }) => Number(message.sequence));
+    slices.pins.set(channelId, pins.length > 0 && slices.channels.has(channelId) ? { sequences, tag } : undefined);
+    if (channelId === this.#channel?.channelId) place.pins = new Set(sequences);
     return pins.map((pin) => ({ ...pin, channelId }));
   }
 

@@ -33,6 +33,7 @@ export class ReadMarks {
       this.#send();
       for (const [channelId, sequence] of this.#sent) this.#defer({ channelId, readerId: this.#readerId, sequence });
     });
+    client.on('clusterChanged', () => this.forget()); // sequences mean other messages there
     client.on('hello', () => this.#send());
   }
 

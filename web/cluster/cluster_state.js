@@ -2,6 +2,7 @@
 // its own state changes every second. So a state is shown only after it has lasted for a while:
 // 'good', 'quorum' (nodes answer, but have no quorum), 'lost' (no node answers) or 'login' (a node
 // answers, and wants a token).
+import { outage } from '../lib/outage.js';
 import { tab } from '../store/state.js';
 
 const OUTAGE_AFTER_MS = 1500; // a shorter outage is not shown
@@ -74,6 +75,7 @@ export class ClusterState {
     else if (now === 'good') this.#await('good', GOOD_AFTER_MS);
     else if (this.isOutage) this.#show(now);
     else this.#await('outage', OUTAGE_AFTER_MS);
+    outage.set(this.isOutage && now !== 'good');
     tab.connection = { shown: this.#shown, ...this.description };
   }
 

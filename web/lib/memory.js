@@ -19,7 +19,7 @@ const OF_CLUSTER = ['read', 'baselines', 'own', 'places', 'unreadMarks', 'seenRe
 const BY_CHANNEL = ['read', 'baselines', 'own', 'places', 'unreadMarks', 'seenReplies', 'dismissed', 'muted']; // keys of maps
 
 // Keys that say nothing about a user, and those of session.js.
-const IMPERSONAL = /^(theme|nodes|clusterId|clusterChanged|hasAccounts|organization|session(\/.*)?|note\..*)$/;
+const IMPERSONAL = /^(theme|nodes|clusterId|clusterChanged|hasAccounts|sharedComputer|organization|session(\/.*)?|note\..*)$/;
 
 const SHOWN = /^(draft\..*|work\..*|muted|noticeLevel|notices|seenReplies|hasAccounts|subject)$/s; // views follow these
 

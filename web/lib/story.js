@@ -49,7 +49,7 @@ function repliesOf(about) {
 
 export class Story {
   #about = new Map(); // sequence -> {edits, reactions, replies, hasMoreReplies, isDeleted}, with Maps by sequence
-  #targets = new Map(); // sequence of a reaction or reply -> that of its message
+  #targets = new Map(); // sequence of an edit, reaction or reply -> that of its message
   #taken = 0; // size taken since trim() last measured
 
   // Adds the sequences of the messages that look different now to the set `changed`.
@@ -71,7 +71,11 @@ export class Story {
       this.#targets.set(sequence, target);
     } else if (message.kind === 'EDIT' && !about.isDeleted) {
       about.edits.set(sequence, message);
-      while (about.edits.size > 1 && totalOf(about.edits) > EDITS_MAX) about.edits.delete(Math.min(...about.edits.keys()));
+      this.#targets.set(sequence, target);
+      while (about.edits.size > 1 && totalOf(about.edits) > EDITS_MAX) {
+        const oldest = Math.min(...about.edits.keys());
+        for (const map of [about.edits, this.#targets]) map.delete(oldest);
+      }
     } else if (message.kind === 'REACTION' && !about.isDeleted) {
       about.reactions.set(sequence, message);
       this.#targets.set(sequence, target);
@@ -88,8 +92,8 @@ export class Story {
     const size = unshown.reduce((sum, [, { edits, reactions, replies }]) =>
       sum + ABOUT_OVERHEAD + totalOf(edits) + totalOf(reactions) + totalOf(replies), 0);
     if (size <= UNSHOWN_MAX) return false;
-    for (const [sequence, { reactions, replies }] of unshown) {
-      for (const other of [...reactions.keys(), ...replies.keys()]) this.#targets.delete(other);
+    for (const [sequence, { edits, reactions, replies }] of unshown) {
+      for (const other of [...edits.keys(), ...reactions.keys(), ...replies.keys()]) this.#targets.delete(other);
       this.#about.delete(sequence);
     }
     return true;
@@ -107,12 +111,13 @@ export class Story {
     const target = this.#targets.get(sequence);
     if (target !== undefined) {
       this.#targets.delete(sequence);
+      this.#about.get(target).edits.delete(sequence);
       this.#about.get(target).reactions.delete(sequence);
       this.#about.get(target).replies.delete(sequence);
       changed.add(target);
     }
     const about = this.#aboutOf(sequence);
-    for (const reaction of about.reactions.keys()) this.#targets.delete(reaction);
+    for (const other of [...about.edits.keys(), ...about.reactions.keys()]) this.#targets.delete(other);
     about.reactions.clear();
     about.edits.clear();
     about.isDeleted = true;

@@ -1,6 +1,7 @@
 // Reads the stored messages of one channel. A call is repeated for as long as that may help.
 // After close() no promise settles, so a caller never sees a response for a channel that the user has left.
 import { isPassing, payloadBytes } from '../raftogram.js';
+import { outage } from '../lib/outage.js';
 import { hasRow, staysInThread } from '../lib/story.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
@@ -45,13 +46,16 @@ export function ifTooOld(error) {
 export class History {
   #client;
   #channelId;
+  #visit;
   #isClosed = false;
 
   /**
    * @param {import('../raftogram.js').Client} client
    * @param {string} channelId
+   * @param {import('../offline/visit.js').Visit | null} [visit] may respond in the cluster's place
    */
-  constructor(client, channelId) {
+  constructor(client, channelId, visit) {
+    this.#visit = visit;
     this.#client = client;
     this.#channelId = channelId;
   }
@@ -203,17 +207,21 @@ export class History {
     /** @type {StoredMessage[]} */
     const messages = [];
     let missing = rows;
+    let isKept = false;
     for (let calls = 0; calls < PAGE_CALLS_MAX && missing > 0; calls += 1) {
       const limit = Math.min(PAGE_MAX, rows * PAGE_GROWTH ** calls);
       const from = messages.at(-1)?.sequence ?? String(cursor);
-      const skips = calls >= SKIP_AFTER_CALLS && staysInThread(messages.at(-1) ?? {});
+      /** @type {boolean} */
+      const skips = !isKept && calls >= SKIP_AFTER_CALLS && staysInThread(messages.at(-1) ?? {});
+      /** @type {Page & {isKept?: boolean, isEdge?: boolean}} */
       const page = await (skips ? this.#skipThreads(direction, from, limit) : this.#read({ [direction]: from, limit }));
       if (direction === 'beforeSequence') page.messages.reverse();
       for (const message of page.messages) {
         if (hasRow(message) && !message.isDeleted && (missing -= 1) < 0) return { messages, hasMore: true };
         messages.push(message);
       }
-      if (!page.hasMore) return { messages, hasMore: false };
+      if (!page.hasMore || page.isEdge) return { messages, hasMore: page.hasMore };
+      isKept = page.isKept ?? false;
     }
     return { messages, hasMore: true };
   }
@@ -247,13 +255,18 @@ export class History {
    */
   async #call(method, params) {
     while (!this.#isClosed) {
+      const signal = this.#visit ? outage.signal : undefined; // the copy may then have the response
       try {
-        const response = await this.#client.call(method, { channelId: this.#channelId, ...params }, { retry: true });
-        if (!this.#isClosed) return response;
+        const kept = this.#visit?.respond(method, params);
+        /** @type {any} */
+        const response = await (kept ?? this.#client.call(method, { channelId: this.#channelId, ...params }, { retry: true, signal }));
+        if (this.#isClosed) break;
+        if (!kept && response.threads) this.#visit?.takeSummaries(response.threads);
+        return response;
       } catch (/** @type {any} */ error) {
         if (this.#isClosed || error.reason === 'CLUSTER_CHANGED') break; // the page reloads
         if (!isPassing(error) || error.reason === 'MEMBER_TOO_OLD') throw error;
-        await new Promise((done) => { setTimeout(done, RETRY_MS); });
+        if (!signal?.aborted) await new Promise((done) => { setTimeout(done, RETRY_MS); });
       }
     }
     return never();

@@ -74,6 +74,26 @@ export class Reading {
   }
 
   /**
+   * The visit has begun with the offline copy, and the cluster has now responded.
+   * @param {{read: number, last: number, unread: number} | undefined} counted
+   * @param {number} latest
+   * @returns {number} the sequence from which messages are still unread; 0: none are
+   */
+  resume(counted, latest) {
+    this.#counted = counted;
+    const read = (counted?.unread === 0 && !this.#channel?.unreadInThreads ? counted.last : counted?.read) ?? 0;
+    if (!this.#mark && read > this.#upTo) {
+      if (Number(counted?.read) > this.#upTo) this.#divider.from = 0; // another device has read further
+      this.#upTo = read;
+    }
+    if (counted && counted.unread > 0 && counted.read < this.#reported) this.#onRead(this.#channelId, this.#reported);
+    if (counted) this.#memory.setRead(this.#channelId, counted.read);
+    if (this.hasDivider) this.#divider.to = latest;
+    else this.divide(latest);
+    return this.#upTo < latest && (this.#reported > 0 || !(Number(counted?.unread) > BACKLOG_MAX)) ? this.#upTo + 1 : 0;
+  }
+
+  /**
    * Moves the line "New" to what is unread now, if anything is.
    * @param {number} latest
    * @returns {number} from where the line applies; 0: there is none
@@ -161,7 +181,8 @@ export class Reading {
     }
     if (first > this.#upTo + 1 && this.#areAllUnread(rows)) this.#passTo(first - 1);
     const unread = rows.filter((row) => row.sequence > this.#upTo && this.#counts(row.message, row.transcript));
-    const isBeforeWindow = first > Math.max(this.#upTo + 1, firstKept) && this.#channel?.unread !== 0;
+    const mayBeUnread = this.#channel?.unread !== 0 || this.#channel.marks?.last < first - 1; // a kept count may be old
+    const isBeforeWindow = first > Math.max(this.#upTo + 1, firstKept) && mayBeUnread;
     const isAbove = isBeforeWindow || unread[0]?.sequence < (rows[top]?.sequence ?? 0);
     if (!isWatched || !isAbove) this.#mayHaveMissed = !isWatched;
     const isHeld = this.#isPinned || (this.#mayHaveMissed && isAbove);

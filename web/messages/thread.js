@@ -56,7 +56,8 @@ export class Thread {
     this.sequence = sequence;
     this.#timeline = timeline;
     this.#onChange = perFrame(onChange);
-    this.#transcript = new Transcript({ client, channelId: timeline.channelId ?? '', shown: () => this.#rows, onChange: this.#onChange });
+    this.#transcript = new Transcript({ client, channelId: timeline.channelId ?? '', visit: timeline.visit, shown: () => this.#rows, onChange: this.#onChange });
+    timeline.visit?.keepThread(sequence);
     this.readMore();
   }
 
@@ -142,6 +143,9 @@ export class Thread {
     this.#newestReply = Number(replies.at(-1)?.sequence ?? this.#newestReply);
     if (this.state === 'live') this.#append(replies);
   }
+
+  /** @param {StoredMessage[]} messages that were read again as deleted */
+  erase(messages) { this.#transcript.erase(messages); }
 
   /** Draws the changes since the last call. */
   update() {

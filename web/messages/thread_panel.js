@@ -14,6 +14,7 @@ import { placeFocus } from '../lib/typing_focus.js';
 import { Panel, isPhone } from '../lib/panel.js';
 import { actions, followThread, markRead } from '../store/actions.js';
 import { dropRepeat, replaceAddress } from '../lib/trail.js';
+import { outage } from '../lib/outage.js';
 import { WAITING } from '../lib/connection.js';
 import { tab } from '../store/state.js';
 import { afterChange, watch } from '../store/effects.js';
@@ -47,6 +48,7 @@ export class ThreadPanel {
   #composer;
   #attention;
   #isAtBottom = false;
+  #isKept = false; // the thread is from the offline copy, which lacks its read mark
   #reply = 0; // the one that the address names
   /** @type {Start | null} where the list is yet to be scrolled to */
   #start = null;
@@ -101,6 +103,7 @@ export class ThreadPanel {
     this.#timeline = timeline;
     this.#composer = composer;
     timeline.addEventListener('change', () => this.follow());
+    timeline.addEventListener('erased', (event) => this.#thread?.erase(/** @type {CustomEvent} */ (event).detail));
     timeline.addEventListener('redraw', () => this.#thread?.redraw());
     timeline.addEventListener('marks', () => { if (Number(this.#thread?.summary?.unread) > 0) this.#thread?.refresh(); });
     timeline.addEventListener('messages', (event) => {
@@ -133,14 +136,45 @@ export class ThreadPanel {
 
   /** Opens, draws or closes the thread, as the address and the timeline require. */
   follow() {
-    const sequence = this.#timeline.isLive ? threadInAddress() : 0;
+    const { isLive, isCurrent } = this.#timeline;
+    // The copy does not know where a thread's unread replies begin, so the address of a start waits for the cluster.
+    const isAskedOffline = this.#client.state !== 'open' && performance.getEntriesByType('navigation')[0]?.name !== window.location.href;
+    const sequence = isLive && (isCurrent || outage.isOn || isAskedOffline || this.#thread) ? threadInAddress() : 0;
     if (sequence === (this.#thread?.sequence ?? 0)) {
+      if (sequence > 0) this.#followOutage(sequence);
       if (sequence > 0 && replyInAddress() !== this.#reply) this.#restart(startInAddress());
       this.#draw();
       return;
     }
     if (this.#thread) this.#close();
     if (sequence > 0) this.#open(sequence);
+  }
+
+  /**
+   * An outage makes a thread that is still loading come from the copy. Afterwards it is read again, unless the
+   * timeline has confirmed it.
+   * @param {number} sequence
+   */
+  #followOutage(sequence) {
+    const isDue = this.#isKept ? !this.#needsCopy : this.#needsCopy && this.#start !== null;
+    const thread = this.#thread;
+    if (!isDue || !thread) return;
+    if (!this.#isKept || this.#start || !this.#timeline.visit?.reaches(sequence)) {
+      thread.close();
+      this.#begin(sequence);
+      return;
+    }
+    this.#isKept = false;
+    thread.refresh();
+  }
+
+  get #needsCopy() { return this.#timeline.visit !== null && (outage.isOn || !this.#timeline.isCurrent); }
+
+  /** @param {number} sequence */
+  #begin(sequence) {
+    this.#isKept = this.#needsCopy;
+    this.#reading = this.#attention.isOn ? this.#readingOf(sequence) : null;
+    this.#read(sequence, startInAddress());
   }
 
   #leave() {
@@ -152,8 +186,7 @@ export class ThreadPanel {
   /** @param {number} sequence */
   #open(sequence) {
     this.#panel.open();
-    this.#reading = this.#attention.isOn ? this.#readingOf(sequence) : null;
-    this.#read(sequence, startInAddress());
+    this.#begin(sequence);
     this.#scroller.focus();
     // Without an inbox nobody would learn of a reply that stays in its thread.
     const placing = () => (this.#attention.isOn ? { inThread: true, alsoInChannel: this.#alsoInChannel.checked } : {});
@@ -176,7 +209,7 @@ export class ThreadPanel {
     const channelId = this.#timeline.channelId ?? '';
     return new ThreadReading({
       mark: (sequence) => (sequence > 0 ? markRead({ channelId, rootSequence: root, sequence }).then(() => ({ sequence: String(sequence) }))
-        : this.#client.call('MarkRead', { channelId, rootSequence: root, sequence }, { retry: true })),
+        : this.#isKept ? Promise.resolve({ sequence: '0' }) : this.#client.call('MarkRead', { channelId, rootSequence: root, sequence }, { retry: true })),
       me: this.#person.name,
       channelMark: () => this.#timeline.readUpTo,
       onStored: () => {
@@ -239,9 +272,9 @@ export class ThreadPanel {
     this.#start = null;
     reading?.mayMiss();
     const isTracked = reading && (thread.isFollowed || reading.upTo > 0);
-    const unread = isTracked ? thread.rows.find(({ message }) => reading.isUnread(message)) : undefined;
+    const unread = isTracked && !(this.#isKept && start === 'end') ? thread.rows.find(({ message }) => reading.isUnread(message)) : undefined;
     if (unread && start === 'new') reading?.passTo(unread.sequence - 1);
-    if (unread && thread.listedAfter <= (reading?.upTo ?? 0)) thread.divideAt(unread);
+    if (unread && !this.#isKept && thread.listedAfter <= (reading?.upTo ?? 0)) thread.divideAt(unread);
     if (start === 'link') {
       const linked = thread.rows.find(({ sequence }) => sequence >= this.#reply);
       if (linked?.sequence === this.#reply) linked.element.classList.add('is-marked');
@@ -324,7 +357,7 @@ export class ThreadPanel {
     setText(this.#channel, labelOf({ name: this.#channels.nameOf(channelId), isPrivate: this.#channels.isPrivate(channelId) }));
     const [first] = thread.rows;
     setText(this.#subject, thread.hasFirst ? attributedWords(first.transcript.viewOf(first.message)) : '');
-    setText(this.#note, state === 'loading' ? (tab.isConnected ? 'Loading…' : WAITING) : state === 'failed' ? `The replies could not be loaded: ${explain(/** @type {any} */ (thread.error))}.` : '');
+    setText(this.#note, state === 'loading' ? (tab.isConnected ? 'Loading…' : WAITING) : state === 'failed' ? `The replies could not be loaded: ${explain(/** @type {any} */ (thread.error))}.` : this.#isKept ? 'Not up to date' : '');
     setText(this.#more, state === 'failed' ? 'Retry' : 'Show later replies');
     this.#gone.hidden = thread.hasFirst || state === 'loading' || state === 'failed';
     this.#earlier.hidden = !hasEarlier;

@@ -14,13 +14,15 @@ import { movedTo } from '../make_private/moves.js';
 import { MessageRows, placeOf, scrollUpFor, threadInAddress } from './message_rows.js';
 import { arrange, attributedWords } from './message_view.js';
 import { nameText } from '../people/names.js';
+import { outage } from '../lib/outage.js';
+import { continues, entriesOf, firstOf, lastOf, leadsTo } from '../offline/tail.js';
 import { Reading } from './reading.js';
 import { authorOf, hasRow, isPlain, staysInThread } from '../lib/story.js';
 import { TimelineBar } from './timeline_bar.js';
 import { Transcript } from './transcript.js';
 import { placeFocus } from '../lib/typing_focus.js';
 import { threadCovers } from '../lib/panel.js';
-import { watch } from '../store/effects.js';
+import { isEqual, watch } from '../store/effects.js';
 import { place as open, tab } from '../store/state.js';
 import { redirect } from '../lib/trail.js';
 
@@ -40,15 +42,21 @@ const ABSENCES = {
   REMOVED_FROM_CHANNEL: 'You are no longer a member of this conversation.',
 };
 const NO_PERMISSION = 'You do not have permission to read this channel.';
+const NOT_KEPT = 'are not kept on this device. They will load when the connection is back.';
+const EARLY_MAX = 1000; // live messages that wait for the opening
 
 // Events: `messages`, with the live ones as its detail; `change`, when a message may read differently or the channel
 // has closed; `redraw`, when the user's permissions have changed; `marks`, when read marks may have moved; `thread`, with
-// {channelId, root}, when the user has read or followed one.
+// {channelId, root}, when the user has read or followed one; `erased`, with messages that were read again as deleted.
 export class Timeline extends EventTarget {
   rows; // creates and fills them, also for a thread
   threadRows = () => []; // those of the open thread
   asides = new Asides(byId('messages'));
   asidesOf = /** @type {() => import('./asides.js').Aside[]} */ (() => []); // of the open channel
+  visit = /** @type {import('../offline/visit.js').Visit | null} */ (null); // the open channel's part of the offline copy
+  #copy;
+  #kept = null; // {tail, target, spot, isReloaded} while the rows are from the copy, and not confirmed
+  #early = null; // the live messages since the subscription began, until the visit is current
   #client;
   #memory;
   #onRead;
@@ -68,6 +76,8 @@ export class Timeline extends EventTarget {
   #announcer = byId('announcer');
   #notice = new TimelineBar('timeline-notice', this.#region, { Close: () => this.#notice.show('') });
   #unreadBar = new TimelineBar('unread-bar', this.#region, { 'Go to the first': () => this.toUnread(), 'Mark as read': () => this.#readAll() });
+  #missingBar = new TimelineBar('missing-bar', this.#region, {});
+  #scrolls = 0; // by the user
   #moves = 0; // counts the windows: responses for an earlier one are discarded
   #subscription = null;
   #transcript = null;
@@ -95,8 +105,9 @@ export class Timeline extends EventTarget {
 
   // allows(right): whether the user has it in the open channel. visibleFrom(): the first sequence that they
   // may read there.
-  constructor({ client, memory, person, people, marks, allows, visibleFrom, channelOf, firstChannelId, onRead, onMarked, onDelivered, onEnded, onMoved }) {
+  constructor({ client, copy, memory, person, people, marks, allows, visibleFrom, channelOf, firstChannelId, onRead, onMarked, onDelivered, onEnded, onMoved }) {
     super();
+    this.#copy = copy;
     this.#onMoved = onMoved;
     this.#firstChannelId = firstChannelId;
     this.rows = new MessageRows({ memory, person, allows, channelOf });
@@ -114,6 +125,7 @@ export class Timeline extends EventTarget {
     const settle = perFrame(() => this.#settle());
     this.scheduleSettle = settle;
     this.#region.addEventListener('scroll', () => this.#scrolled(), { passive: true });
+    for (const type of ['wheel', 'pointerdown', 'keydown']) this.#region.addEventListener(type, () => { this.#scrolls += 1; }, { passive: true });
     new ResizeObserver(settle).observe(this.#region);
     new ResizeObserver(settle).observe(byId('outbox'));
     new MutationObserver(settle).observe(byId('conversation'), { attributeFilter: ['inert'] });
@@ -124,6 +136,7 @@ export class Timeline extends EventTarget {
     });
     document.addEventListener('visibilitychange', settle);
     onReturn(settle);
+    outage.addEventListener('change', settle);
     window.addEventListener('pagehide', () => this.#savePlace());
     window.addEventListener('storage', settle); // another tab may have read further
     watch(() => [channelOf(open.channelId), tab.polls], settle);
@@ -143,6 +156,8 @@ export class Timeline extends EventTarget {
   // Whether the `messages` event reports everything after `latest`.
   get isLive() { return this.#hasBegun; }
 
+  get isCurrent() { return this.#hasBegun && !this.#kept; }
+
   get firstKept() { return this.#transcript?.firstKept ?? 1; }
 
   get readUpTo() { return this.#memory.markIn(this.#channelId); }
@@ -150,14 +165,20 @@ export class Timeline extends EventTarget {
   get hasUnread() { return this.#reading?.hasDivider ?? false; }
 
   // `sequence`: of the message to begin with, as a link names it.
-  open(channelId, sequence = 0) {
+  open(channelId, sequence = 0, drawsKept = true) {
     this.close();
     open.channelId = channelId;
     this.#linked = sequence;
     this.#edge.textContent = 'Loading…';
     this.#region.setAttribute('aria-busy', 'true');
     this.#people.show(channelId);
-    const transcript = new Transcript({ client: this.#client, channelId, shown: () => this.#items, onChange: this.scheduleSettle });
+    const visit = this.#copy.visit(channelId, (tail, deleted) => this.#reread(tail, deleted));
+    this.visit = visit;
+    this.#early = visit && [];
+    if (drawsKept) visit?.kept.then((tail) => { if (tail && isOpen() && !this.#hasBegun) this.#beginKept(tail); });
+    this.scheduleSettle();
+    let wasLive = false;
+    const transcript = new Transcript({ client: this.#client, channelId, visit, shown: () => this.#items, onChange: this.scheduleSettle });
     const isOpen = () => this.#transcript === transcript;
     this.#transcript = transcript;
     this.#reading = new Reading({
@@ -168,9 +189,14 @@ export class Timeline extends EventTarget {
     this.#subscription = this.#client.subscribe(channelId, options, {
       onPresence: (presence) => { if (isOpen()) this.#people.changed(presence); },
       onSignal: (signal) => { if (isOpen()) this.#people.signalled(signal); },
-      onMessages: (messages) => { if (isOpen()) this.#receive(messages); },
+      onMessages: (messages) => { if (isOpen()) this.#arrived(messages); },
       onState: async (state, subscription) => {
         if (state !== 'live' || !isOpen()) return;
+        if (visit) {
+          if (!wasLive) this.#catchUp(visit, Number(subscription.lastSequence), counting);
+          wasLive = true;
+          return;
+        }
         this.#latest = Math.max(this.#latest, Number(subscription.lastSequence));
         const counted = await counting;
         if (isOpen() && !this.#hasBegun) this.#begin(counted);
@@ -178,7 +204,7 @@ export class Timeline extends EventTarget {
       onEnd: (error) => {
         if (!isOpen() || error.reason === 'CLUSTER_CHANGED') return; // the page starts again
         if (error.reason === 'CURSOR_TRIMMED') {
-          this.open(channelId); // what comes next is not kept any more
+          this.open(channelId, 0, false); // what comes next is not kept any more
           return;
         }
         if (movedTo(error)) {
@@ -202,6 +228,10 @@ export class Timeline extends EventTarget {
     if (this.#channelId !== null) this.#savePlace();
     this.#subscription?.close();
     this.#transcript?.close();
+    this.visit?.close();
+    this.visit = null;
+    this.#kept = null;
+    byId('timeline-stale').hidden = true;
     this.#subscription = null;
     this.#transcript = null;
     this.#reading = null;
@@ -221,6 +251,7 @@ export class Timeline extends EventTarget {
     this.#region.setAttribute('aria-busy', 'false');
     this.#jump.hidden = true;
     this.#unreadBar.show('');
+    this.#missingBar.show('');
     this.dispatchEvent(new Event('change'));
   }
 
@@ -336,6 +367,10 @@ export class Timeline extends EventTarget {
   // Shows a message: scrolls to it, or loads the messages around it.
   goTo(sequence) {
     if (threadInAddress() && this.#hasBegun) return;
+    if (this.#kept && sequence > this.#latest) {
+      Object.assign(this.#kept, { target: this.#linkTarget(sequence), spot: this.#spot });
+      return;
+    }
     const item = this.#isReady && this.#items.find((other) => other.sequence === sequence);
     if (item) {
       this.#reading.mayMiss();
@@ -364,7 +399,9 @@ export class Timeline extends EventTarget {
 
   // Opens at the message that a link names, the first unread message, the place where one was, or the end. A reload
   // stays at its place.
-  #begin(counted) {
+  #begin(counted) { return this.#load(this.#firstTarget(counted)); }
+
+  #firstTarget(counted) {
     this.#hasBegun = true;
     const unread = this.#reading.begin(counted, this.#latest, this.#isReloaded && this.#channelId === this.#firstChannelId);
     const place = this.#memory.unreadMarkIn(this.#channelId) ? undefined : this.#memory.placeIn(this.#channelId);
@@ -372,9 +409,97 @@ export class Timeline extends EventTarget {
     const isPlaceKnown = place?.sequence >= 1 && place.sequence <= this.#latest && !hasNews;
     if (this.#isReloaded && isPlaceKnown) this.#keptDivider = place.divider ?? 0;
     this.#isReloaded = false;
-    if (this.#linked > 0) this.#load(this.#linkTarget(this.#linked));
-    else if (isPlaceKnown) this.#load(place);
-    else this.#load(unread > 0 ? { sequence: unread, offset: UNREAD_OFFSET_PX, isUnread: true } : null);
+    if (this.#linked > 0) return this.#linkTarget(this.#linked);
+    return isPlaceKnown ? place : this.#unreadTarget(unread);
+  }
+
+  #unreadTarget(sequence) { return sequence > 0 ? { sequence, offset: UNREAD_OFFSET_PX, isUnread: true } : null; }
+
+  // Opens with what the copy has. A target beyond that waits for the cluster.
+  #beginKept(tail) {
+    this.visit.opening = tail;
+    this.#latest = lastOf(tail);
+    const isReloaded = this.#isReloaded;
+    const target = this.#firstTarget(this.#channelOf(this.#channelId)?.marks);
+    const isKept = !target || (leadsTo(tail, target.sequence) && target.sequence <= this.#latest);
+    this.#kept = { tail, isReloaded, target: isKept ? null : target };
+    if (isKept) this.#drawKept(target && { ...target, isSought: true });
+    this.scheduleSettle();
+  }
+
+  async #drawKept(target) {
+    const kept = this.#kept;
+    kept.spot = '';
+    if (await this.#load(target)) kept.spot = this.#spot;
+  }
+
+  // Changes when the user scrolls or jumps.
+  get #spot() { return `${this.#moves} ${this.#scrolls}`; }
+
+  // `start`: the subscription brings what follows it.
+  async #catchUp(visit, start, counting) {
+    const [tail, counted] = await Promise.all([visit.current(start), counting.then((row) => row ?? this.#marks.rowIn(visit.channelId))]);
+    if (this.visit !== visit) return;
+    const [kept, early] = [this.#kept, this.#early];
+    const isContinued = !kept || (tail && continues(tail, kept.tail));
+    if (!isContinued || early.length > EARLY_MAX) {
+      this.open(visit.channelId, kept?.spot && kept.spot !== this.#spot ? 0 : this.#linked, false);
+      return;
+    }
+    this.#kept = null;
+    this.#early = null;
+    visit.opening = tail;
+    if (!kept) this.#latest = tail ? lastOf(tail) : start;
+    const loading = kept ? this.#confirm(kept, tail, counted) : this.#begin(counted);
+    this.#arrived(early);
+    await loading;
+    visit.opening = null;
+  }
+
+  // Brings the kept rows up to date where they are. Unless the user has moved, the view goes to what is new.
+  #confirm(kept, tail, counted) {
+    const [isUnmoved, hasNews] = [!kept.spot || kept.spot === this.#spot, lastOf(tail) > this.#latest];
+    this.#reread(tail, entriesOf(tail).filter(({ isDeleted }) => isDeleted));
+    this.#transcript.takeThreads([], tail.summaries.threads.filter((thread) => !isEqual(thread, this.#transcript.threadOf(Number(thread.rootSequence)))));
+    const unread = this.#unreadTarget(this.#reading.resume(counted, lastOf(tail)));
+    const hadDivider = this.#divided !== undefined;
+    this.#arrived(entriesOf(tail));
+    const staysInPlace = this.#linked > 0 || kept.target?.isLink || (kept.isReloaded && this.#memory.placeIn(this.#channelId));
+    const goesToUnread = kept.target?.isUnread || (!staysInPlace && (unread ? hasNews || !hadDivider : hadDivider && !this.#reading.hasDivider));
+    this.#region.setAttribute('aria-busy', String(!this.#isReady));
+    this.scheduleSettle();
+    if (!isUnmoved || !(goesToUnread || kept.target)) return null;
+    return this.#load(goesToUnread ? unread : kept.target);
+  }
+
+  #reread(tail, deleted) {
+    this.#transcript.erase(deleted);
+    if (!tail.base.hasMore) this.#transcript.trimTo(firstOf(tail));
+    this.dispatchEvent(new CustomEvent('erased', { detail: deleted }));
+  }
+
+  // The tail and the subscription may overlap.
+  #arrived(messages) {
+    if (this.#early) {
+      if (this.#early.length <= EARLY_MAX) this.#early.push(...messages);
+      return;
+    }
+    const news = messages.filter(({ sequence }) => Number(sequence) > this.#latest);
+    if (news.length === 0) return;
+    this.visit?.receive(news);
+    this.#receive(news);
+  }
+
+  // Says what is not current, and what is missing.
+  #showStaleness() {
+    const kept = this.#kept;
+    if (kept && kept.spot === undefined && outage.isOn) this.#drawKept(null);
+    byId('timeline-stale').hidden = !kept || !this.#isReady;
+    byId('timeline-stale').classList.toggle('is-brief', this.#client.state === 'open');
+    if (kept) this.#region.setAttribute('aria-busy', String(!outage.isOn));
+    if (!this.#isReady && this.#error.hidden && this.#items.length === 0) setText(this.#edge, outage.isOn ? `These messages ${NOT_KEPT}` : 'Loading…');
+    const isWaiting = this.#items.length > 0 && (!this.#isReady || this.#isLoading.newer || (kept?.target?.isLink && !threadInAddress()));
+    this.#missingBar.show(isWaiting && outage.isOn ? `Some messages ${NOT_KEPT}` : '');
   }
 
   // Replaces the window. `target`: {sequence, offset, isLink, isUnread, isSought, takesFocus}, or null for the end.
@@ -385,6 +510,7 @@ export class Timeline extends EventTarget {
     const sequence = Math.min(target?.sequence ?? Infinity, this.#latest + 1);
     const latest = this.#latest;
     this.#region.setAttribute('aria-busy', 'true');
+    if (outage.isOn) this.scheduleSettle();
     let messages;
     try {
       messages = await this.#transcript.around(sequence, sequence > latest ? { before: PAGE, after: 0 } : { before: PAGE / 2, after: PAGE / 2 });
@@ -415,7 +541,7 @@ export class Timeline extends EventTarget {
     this.#placeAsides();
     if (target) this.#reading.mayMiss();
     this.#place(target);
-    this.#region.setAttribute('aria-busy', 'false');
+    this.#region.setAttribute('aria-busy', String(this.#kept !== null));
     this.scheduleSettle();
     return true;
   }
@@ -688,6 +814,7 @@ export class Timeline extends EventTarget {
   #settle() {
     this.#keepPlaceOnResize();
     if (this.#transcript) this.#update();
+    if (this.#transcript) this.#showStaleness();
     this.dispatchEvent(new Event('change'));
     if (!this.#isReady) return;
     this.#divide();
@@ -695,7 +822,7 @@ export class Timeline extends EventTarget {
     this.#isAtBottom ||= this.#reachesEnd && this.#region.clientHeight > 0 && this.#distanceToBottom < 1; // rows may have gone
     this.#jump.hidden = this.#isAtBottom && this.#reachesEnd;
     this.#hasAsideBelow &&= !this.#jump.hidden;
-    setText(this.#edge, this.#edgeText());
+    if (this.#edge.textContent !== this.#edgeText()) this.keepingPlace(() => setText(this.#edge, this.#edgeText()));
     if (this.#isAtBottom) this.#region.scrollTop = this.#region.scrollHeight;
     this.#markRead();
     this.#settledTop = this.#region.scrollTop;
@@ -708,7 +835,7 @@ export class Timeline extends EventTarget {
 
   #edgeText() {
     if (this.#hasFailed.older) return '';
-    if (this.#range.first > this.firstKept) return 'Loading earlier messages…';
+    if (this.#range.first > this.firstKept) return outage.isOn ? `Earlier messages ${NOT_KEPT}` : 'Loading earlier messages…';
     const from = this.#visibleFrom();
     if (from > 1 && from >= this.firstKept) return 'Messages from before you joined are not visible to you.';
     if (this.#items.length === 0) return this.#reachesEnd ? 'No message yet. Write the first one.' : 'Loading…';

@@ -56,10 +56,11 @@ export class Transcript {
    * @param {string} options.channelId
    * @param {() => Array<{sequence: number, message: StoredMessage}>} options.shown
    * @param {() => void} options.onChange takeChanged() has something
+   * @param {import('../offline/visit.js').Visit | null} [options.visit]
    */
-  constructor({ client, channelId, shown, onChange }) {
+  constructor({ client, channelId, shown, onChange, visit }) {
     this.channelId = channelId;
-    this.history = new History(client, channelId);
+    this.history = new History(client, channelId, visit);
     this.#shown = shown;
     this.#onChange = onChange;
   }
@@ -82,6 +83,12 @@ export class Transcript {
     this.take(messages);
     const roots = messages.filter(isPlain).map(({ threadSequence }) => Number(threadSequence));
     this.refreshThreads(messages.some(({ kind }) => kind === 'DELETE') ? [...roots, ...this.#threads.keys()] : roots);
+  }
+
+  /** @param {StoredMessage[]} messages that were read again as deleted. An erasure sends no DELETE for most. */
+  erase(messages) {
+    const news = messages.filter((message) => !this.isDeleted({ ...message, isDeleted: false }));
+    this.take(news.map(({ sequence }) => /** @type {StoredMessage} */ ({ kind: 'DELETE', targetSequence: sequence })));
   }
 
   /** After read marks have moved, perhaps on another device. */
@@ -112,7 +119,14 @@ export class Transcript {
   /** @param {number[]} roots */
   async #readThreads(roots) {
     const threads = roots.length > 0 && await this.history.threads(roots).catch(() => null); // opening a thread shows the error
-    if (!threads) return;
+    if (threads) this.takeThreads(roots, threads);
+  }
+
+  /**
+   * @param {number[]} roots
+   * @param {Summary[]} threads of those of them that have one
+   */
+  takeThreads(roots, threads) {
     if (this.#threads.size > THREADS_MAX) {
       const needed = this.#needed();
       for (const root of this.#threads.keys()) if (!needed.has(root)) this.#threads.delete(root);

@@ -188,6 +188,15 @@ class Directory {
   }
 
   /**
+   * For kept messages, which no response brings.
+   * @param {string} channelId
+   * @param {import('../raftogram.js').StoredMessage[]} messages
+   */
+  noteMessages(channelId, messages) {
+    if (this.#isGuest) this.#noteAuthors(messages.filter(({ authorId }) => !this.#entries.get(authorId)?.wrote), channelId);
+  }
+
+  /**
    * Remembers a message of each author, whatever kind of list has brought it.
    * @param {any} value a part of a response
    * @param {string} [channelId] of the part around it

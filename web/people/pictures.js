@@ -11,6 +11,12 @@ const RETRY_MS = 20000;
 /** @type {Map<string, Entry>} by user id, the least recently used first */
 const entries = new Map();
 let loadCount = 0;
+/** @typedef {{get(avatarUrl: string): Promise<Blob | undefined>, put(avatarUrl: string, blob: Blob): unknown}} PictureStorage */
+/** @type {PictureStorage | undefined} */
+let storage;
+
+/** @param {PictureStorage} given of the offline copy */
+export function keepPicturesIn(given) { storage = given; }
 
 /** @param {string} userId */
 function drop(userId) {
@@ -42,10 +48,14 @@ export const pictureOf = (userId) => currentEntry(userId)?.url ?? '';
  * @returns {Promise<Blob | null>} null if it cannot be shown
  */
 async function download(avatarUrl) {
+  const kept = await storage?.get(avatarUrl);
+  if (kept) return kept;
   const response = await directory.client?.call('GetAvatar', { userId: avatarUrl.split('/').at(-2) });
   const image = response && await loadImage(`data:${response.contentType};base64,${response.image}`);
   if (!image) return null;
-  return new Promise((done) => { drawSquare(image, MIDDLE).toBlob(done, 'image/jpeg', 0.92); });
+  const blob = await new Promise((done) => { drawSquare(image, MIDDLE).toBlob(done, 'image/jpeg', 0.92); });
+  if (blob) storage?.put(avatarUrl, blob);
+  return blob;
 }
 
 /**

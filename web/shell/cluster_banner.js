@@ -27,13 +27,17 @@ function showSign({ health, login }) {
 }
 
 /** @param {import('../app.js').Parts} parts */
-export function showBanner({ outbox }) {
+export function showBanner({ outbox, timeline }) {
   const text = BANNERS[tab.connection.shown];
   const count = outbox.waitingCount;
   const waiting = count === 0 ? '' : ` ${plural(count, 'message waits', 'messages wait')}.`;
+  // Kept messages are read while the banner comes and goes, so they stay where they are.
+  const region = timeline.visit && part('banner').hidden === Boolean(text) ? part('timeline') : null;
+  const offset = region ? region.scrollTop - region.getBoundingClientRect().top : 0;
   part('banner').hidden = !text || tab.isLocked;
   setText(part('banner-text'), part('banner').hidden ? '' : text + waiting);
   part('banner-button').hidden = tab.connection.shown !== 'lost';
+  if (region) region.scrollTop = offset + region.getBoundingClientRect().top;
 }
 
 // Shows where the messages are that the other cluster never received: the list may lack those channels.
@@ -62,6 +66,7 @@ export function startClusterBanner(parts) {
   });
   client.on('clusterChanged', async ({ current }) => {
     isReloading = true;
+    parts.timeline.close(); // it would store positions of the previous cluster
     if (current) memory.clusterId = current; // `hello` comes only after a login
     memory.forgetPlaces();
     memory.hasClusterChanged = true;

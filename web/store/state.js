@@ -34,6 +34,8 @@ export const slices = {
   users: store.map({ name: 'users', isPersisted: true }),
   /** @type {Slice<import('../groups/known_groups.js').Group>} */
   groups: store.map({ name: 'groups', isPersisted: true }),
+  /** @type {Slice<{sequences: number[], tag: string}>} Of the sidebar's channels that were opened. */
+  pins: store.map({ name: 'pins', isPersisted: true }),
   /** @type {Slice<number>} Of the values that lib/memory.js keeps in the browser. */
   revisions: store.map({ name: 'revisions', isPersisted: false }),
 };

@@ -106,6 +106,7 @@ test('a new browser finds the latest direct messages without reading any', async
   const fresh = await team.open(browser, ann, 'favicon.svg', { ...WITHOUT_WORKER, viewport: PHONE });
   const frames = [];
   fresh.on('websocket', (socket) => socket.on('framesent', ({ payload }) => frames.push(payload)));
+  await fresh.evaluate(() => localStorage.setItem('raftogram.sharedComputer', 'true')); // an offline copy reads what is unread
   await fresh.goto(team.url);
   await fresh.locator('#directs-part li').nth(14).waitFor();
   assert.equal(await fresh.locator(`#directs-part li[data-channel-id="${oldest}"]`).count(), 0);

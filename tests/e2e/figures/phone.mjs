@@ -11,6 +11,7 @@ import { SlowLink } from '../lib/slow_link.mjs';
 const SAMPLE_MS = 20;
 const IDLE_SAMPLES = 8; // longer than the pauses in which the web UI collects its calls
 const ROUNDS_MAX = 100;
+const PREFETCH_MS = 3000; // after which the offline copy has asked for its previews
 const PHOTOS = 12;
 const [HOME, OTHER] = ['general', 'incidents'];
 
@@ -141,6 +142,11 @@ try {
     await page.evaluate(async () => { // what app.js does after a pause
       (await navigator.serviceWorker.ready).active.postMessage({ namedBy: [document.querySelector('script[type=module]').src] });
     });
+    await until('the unread conversations', () => page.evaluate(async () => {
+      const { copy, store } = await import(new URL('app.js', document.querySelector('script[type=module]').src));
+      return !copy || [...store.snapshot().counts].every(([channelId, { unread }]) => unread === 0 || copy.tails.get(channelId));
+    }), { every: 500, timeout: 60000 });
+    await delay(PREFETCH_MS);
     await idle();
   }
   if (wants('unchanged')) {
