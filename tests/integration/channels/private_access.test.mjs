@@ -250,8 +250,9 @@ const UNRELATED = `Status TransferLeadership Compact ListKeys Backup Verify AddM
 // `page`: must not mention the channel. `protocol`: serves the methods above.
 const ROUTES = {
   '/debug/status': 'page', '/health': 'page', '/hooks/': 'protocol', '/livez': 'page', '/login/callback': 'page',
-  '/login/connect': 'page', '/login/oidc': 'page', '/mcp': 'protocol', '/metrics': 'page', '/openapi.json': 'page', '/readyz': 'page', '/status': 'page',
-  '/unsubscribe': 'page', '/v1/avatars/': 'protocol', '/v1/events': 'protocol', '/v1/files': 'protocol', '/v1/logo/': 'protocol', '/ws': 'protocol',
+  '/login/connect': 'page', '/login/oidc': 'page', '/mcp': 'protocol', '/metrics': 'page', '/openapi.json': 'page', '/readyz': 'page',
+  '/share-target': 'page', '/status': 'page', '/unsubscribe': 'page',
+  '/v1/avatars/': 'protocol', '/v1/events': 'protocol', '/v1/files': 'protocol', '/v1/logo/': 'protocol', '/ws': 'protocol',
 };
 
 const registry = createFileRegistry(fromBinary(FileDescriptorSetSchema, readFileSync(join(BUILD, 'proto/gen/descriptors.bin'))));
