@@ -110,6 +110,7 @@ const SLACK_MAX_MS = 30000;
 const STRIKE_SLACK_MS = 10000;
 const PROVEN_MS = 60000; // a connection that has lived as long was not too slow
 const INFLATED_BYTES_MAX = 512 * 1024; // a node compresses nothing larger
+const SOCKET_ENDED = [2, 3]; // CLOSING and CLOSED
 const CLOSE_NORMAL = 1000;
 const CLOSE_GOING_AWAY = 1001;
 const CLOSE_OVERLOADED = 1013;
@@ -1123,7 +1124,7 @@ export class Client {
   // ---- who this client is ------------------------------------------------------------------------
 
   #authenticate() {
-    this.#socket.send(JSON.stringify(
+    this.#write(JSON.stringify(
       { jsonrpc: '2.0', id: LOGIN_ID, method: 'Authenticate', params: { token: this.#token } }));
   }
 
@@ -1564,7 +1565,12 @@ export class Client {
     call.isSent = true;
     call.wasSent = true;
     call.sentAt = now();
-    this.#socket.send(frame);
+    this.#write(frame);
+  }
+
+  // The `close` event comes later, and handles what was not sent. Browsers log an error for each frame until then.
+  #write(frame) {
+    if (!SOCKET_ENDED.includes(this.#socket.readyState)) this.#socket.send(frame);
   }
 
   // Adds the members that this node understands.
@@ -1794,7 +1800,7 @@ export class Client {
 
   #sendUnsubscribe(id) {
     if (this.#state !== 'open') return;
-    this.#socket.send(JSON.stringify(
+    this.#write(JSON.stringify(
       { jsonrpc: '2.0', method: 'Unsubscribe', params: { subscription: id } }));
   }
 }
