@@ -32,6 +32,7 @@ const withBrowser = onDemand(() => import('./channel_browser.js'), { sheet });
 const withWarnings = onDemand(() => import('./mention_warnings.js'), { sheet });
 const withFirstVisit = onDemand(() => import('./first_visit.js'), { isOptional: true });
 
+const ENDS_MAX = 2000; // conversations whose last sequence "Mark all as read" stores
 const REFRESH_MS = 60000; // the cluster announces neither preferences nor pins
 const SAVED_MAX = 200; // of an account's 256 preferences
 const MANY = 10; // people, from whom on @channel needs a confirmation
@@ -156,7 +157,7 @@ export class Attention {
   #show() {
     part('places').hidden = !this.isOn;
     part('browse-button').hidden = !this.isOn || isGuest();
-    for (const [list, count] of Object.entries({ inbox: actions.get('readInbox', '')?.isDeferred ? 0 : session.inboxUnread, threads: tab.isLocked ? 0 : session.threadsUnread })) {
+    for (const [list, count] of Object.entries({ inbox: this.parts.channels.inbox.unread, threads: tab.isLocked ? 0 : session.threadsUnread })) {
       part(`${list}-count`).hidden = count === 0;
       setText(part(`${list}-count`), count > 99 ? '99+' : String(count));
     }
@@ -200,8 +201,10 @@ export class Attention {
   threadChanged(channelId, root) { this.parts.timeline.refreshThread(Number(root), channelId); }
 
   readInbox() {
-    const untilMs = (!tab.isConnected && tab.disconnectedAtMs) || Date.now(); // the user knows of no later item
-    if (session.inboxUnread > 0) this.attempt('The inbox was not marked as read', () => actions.submit('readInbox', '', { untilMs }));
+    // The user knows of no later item.
+    const untilMs = tab.isConnected ? Date.now() : tab.disconnectedAtMs;
+    const ends = slices.counts.values().slice(0, ENDS_MAX).map(({ channelId, lastSequence }) => [channelId, lastSequence]);
+    if (session.inboxUnread > 0) this.attempt('The inbox was not marked as read', () => actions.submit('readInbox', '', { untilMs, ends }));
   }
 
   /** @param {string} channelId */

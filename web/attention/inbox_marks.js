@@ -11,16 +11,16 @@ const markOf = ({ channelId, message: { sequence, threadSequence, isThreadOnly }
  * @param {Pick<import('../raftogram.js').Client, 'call'>} client
  * @param {import('../raftogram.js').CallOptions} options
  * @param {(mark: ReturnType<typeof markOf>) => void} onMarked
- * @param {number} untilMs later items stay unread
+ * @param {(item: Parameters<typeof markOf>[0]) => boolean} isMeant the others stay unread
  */
-export async function readInbox(client, options, onMarked, untilMs = Infinity) {
+export async function readInbox(client, options, onMarked, isMeant = () => true) {
   const marked = new Set();
   /** @type {string} */
   let pageToken = '';
   for (let pages = 0; pages === 0 || (pageToken && pages < PAGES_MAX); pages += 1) {
     /** @type {import('../raftogram.js').Methods['ListInbox'][1]} */
     const page = await client.call('ListInbox', { unreadOnly: true, limit: PAGE, pageToken }, options);
-    for (const mark of page.items.filter(({ message }) => Number(message.timestampUnixMs ?? 0) <= untilMs).map(markOf)) {
+    for (const mark of page.items.filter(isMeant).map(markOf)) {
       const place = `${mark.rootSequence}/${mark.channelId}`;
       if (marked.has(place)) continue; // the newest item comes first
       marked.add(place);

@@ -1,5 +1,6 @@
 // The number of unread inbox items, and when the items may be others. WatchChannels says neither which they are nor, in a
 // response that also has channels, whether they have changed.
+import { actions } from '../store/actions.js';
 import { session, tab } from '../store/state.js';
 
 /** @typedef {{read: number, last: number, unread: number, mentions: number} | null | undefined} Marks */
@@ -20,7 +21,7 @@ export class InboxCount {
   /** @type {{atMs: number, timer: ReturnType<typeof setTimeout>} | null} */
   #due = null;
 
-  get unread() { return session.inboxUnread; }
+  get unread() { return actions.get('readInbox', '')?.isDeferred ? 0 : session.inboxUnread; }
 
   get changes() { return tab.inboxChanges; }
 
@@ -31,7 +32,7 @@ export class InboxCount {
    */
   take(unread, changes) {
     const isFull = unread >= UNREAD_MAX;
-    const isCertain = unread !== this.unread || (changes.length === 0 && !isFull);
+    const isCertain = unread !== session.inboxUnread || (changes.length === 0 && !isFull);
     session.inboxUnread = unread;
     if (!isCertain && unread === 0) return;
     const pauseMs = isFull || changes.some(mayConcernInbox) ? LIKELY_PAUSE_MS : UNLIKELY_PAUSE_MS;

@@ -30,6 +30,17 @@ async function setListed({ client, channels, attention }, { channelId, isListed,
   return channels.unlist([channelId]);
 }
 
+/** @type {Send} It may become deferred while its first call waits. */
+function readKnownInbox({ client, attention }, { untilMs, ends }) {
+  const lastSequences = new Map(ends);
+  return readInbox(client, CALL_OPTIONS, (mark) => {
+    if (mark.rootSequence) attention.threadChanged(mark.channelId, mark.rootSequence);
+  }, ({ channelId, message }) => {
+    if (!actions.get('readInbox', '')?.isDeferred) return true;
+    return lastSequences.has(channelId) ? Number(message.sequence) <= lastSequences.get(channelId) : Number(message.timestampUnixMs) <= untilMs;
+  });
+}
+
 /** @type {Record<string, {failure: (args: any) => string, send: Send}>} An empty failure is not reported. */
 const KINDS = {
   save: { failure: () => 'Your saved messages were not changed', send: ({ attention }, { value }, { key }) => attention.prefer(key, value) },
@@ -58,12 +69,7 @@ const KINDS = {
       if (isDeferred && mark.rootSequence) attention.threadChanged(mark.channelId, mark.rootSequence);
     },
   },
-  readInbox: {
-    failure: () => 'The inbox was not marked as read',
-    send: ({ client, attention }, { untilMs }, { isDeferred }) => readInbox(client, CALL_OPTIONS, (mark) => {
-      if (mark.rootSequence) attention.threadChanged(mark.channelId, mark.rootSequence);
-    }, isDeferred ? untilMs : Infinity),
-  },
+  readInbox: { failure: () => 'The inbox was not marked as read', send: readKnownInbox },
   status: {
     failure: () => 'Your status was not changed',
     async send({ client, people }, status, { isDeferred }) {
