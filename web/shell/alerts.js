@@ -43,15 +43,16 @@ class Alerts {
       Panel.dismissAll();
       showList();
     });
-    watch(() => [tab.isListed, slices.counts.version, session.inboxUnread], () => this.#compare());
+    watch(() => [tab.isListed, tab.connection.shown, slices.counts.version, session.inboxUnread], () => this.#compare());
     watch(() => [place.address, tab.isLocked], () => this.#show());
     watch(() => parts.channels.size, (size, before = 0) => { if (size < before) this.#show(); }); // it may name the lost one
   }
 
-  /** What the first list brings is not new, nor is what the user marks as unread. */
+  /** What the first list brings is not new, unless the user has been reading offline. Nor is what they mark as unread. */
   #compare() {
-    if (!tab.isListed) return;
-    const before = this.#seen;
+    const isOffline = tab.connection.shown === 'lost' && session.hasChannels && !tab.isIdentified;
+    if (!tab.isListed && !isOffline) return;
+    const before = isOffline ? undefined : this.#seen;
     this.#seen = new Map(slices.counts.values().map(({ channelId, marks, lastSequence, mentions }) => [channelId, { last: marks?.last ?? lastSequence, mentions }]));
     if (before) this.#newItems += Math.max(0, session.inboxUnread - this.#inboxUnread);
     this.#inboxUnread = session.inboxUnread;
