@@ -214,6 +214,8 @@ export function forgetFiles(files = []) {
   if (files.length > 0) forget((fileId) => files.some((file) => file.fileId === fileId));
 }
 
+export const viewerClosed = () => viewer?.closed();
+
 /** Erases what the page holds of all files that neither a message nor the viewer shows. */
 export function forgetHiddenFiles() {
   forget((fileId) => !viewer?.isInAlbum(fileId) && !document.querySelector(`#app:not([hidden]) .attachments [data-file-id="${CSS.escape(fileId)}"]`));

@@ -84,6 +84,7 @@ class Viewer {
       forgetFiles(this.#album.takeGone()); // the timeline reports only the files of the rows that it has drawn
       if (timeline.channelId === null) this.close(); // also if it opens again: the album would miss deletions
     }, { signal });
+    this.closed = new Promise((done) => { signal.addEventListener('abort', done); });
     document.body.append(this.#dialog);
     this.#show(file, 0);
     this.#dialog.showModal();
@@ -227,6 +228,8 @@ export function openViewer(box, file, timeline) {
 
 /** @param {string} fileId */
 export const isInAlbum = (fileId) => current?.has(fileId);
+
+export const closed = () => current?.closed;
 
 /** @param {(fileId: string) => boolean} isMeant */
 export function closeViewer(isMeant) {

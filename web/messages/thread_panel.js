@@ -49,6 +49,7 @@ export class ThreadPanel {
   #attention;
   #isAtBottom = false;
   #isKept = false; // the thread is from the offline copy, which lacks its read mark
+  #hasGap = false; // the timeline has restarted, so replies may be missing
   #reply = 0; // the one that the address names
   /** @type {Start | null} where the list is yet to be scrolled to */
   #start = null;
@@ -136,9 +137,14 @@ export class ThreadPanel {
 
   /** Opens, draws or closes the thread, as the address and the timeline require. */
   follow() {
-    const { isLive, isCurrent } = this.#timeline;
+    const { isLive, isCurrent, isOverdue, isRestarting } = this.#timeline;
+    // If the panel closed meanwhile, the rest of a sentence would be typed into the channel.
+    if (isRestarting && threadInAddress() === this.#thread?.sequence) {
+      this.#hasGap = true;
+      return;
+    }
     // The copy does not know where a thread's unread replies begin, so the address of a start waits for the cluster.
-    const isAskedOffline = this.#client.state !== 'open' && performance.getEntriesByType('navigation')[0]?.name !== window.location.href;
+    const isAskedOffline = (this.#client.state !== 'open' || isOverdue) && performance.getEntriesByType('navigation')[0]?.name !== window.location.href;
     const sequence = isLive && (isCurrent || outage.isOn || isAskedOffline || this.#thread) ? threadInAddress() : 0;
     if (sequence === (this.#thread?.sequence ?? 0)) {
       if (sequence > 0) this.#followOutage(sequence);
@@ -158,8 +164,8 @@ export class ThreadPanel {
   #followOutage(sequence) {
     const isDue = this.#isKept ? !this.#needsCopy : this.#needsCopy && this.#start !== null;
     const thread = this.#thread;
-    if (!isDue || !thread) return;
-    if (!this.#isKept || this.#start || !this.#timeline.visit?.reaches(sequence)) {
+    if (!(isDue || this.#hasGap) || !thread) return;
+    if (this.#hasGap || !this.#isKept || this.#start || !this.#timeline.visit?.reaches(sequence)) {
       thread.close();
       this.#begin(sequence);
       return;
@@ -173,6 +179,7 @@ export class ThreadPanel {
   /** @param {number} sequence */
   #begin(sequence) {
     this.#isKept = this.#needsCopy;
+    this.#hasGap = false;
     this.#reading = this.#attention.isOn ? this.#readingOf(sequence) : null;
     this.#read(sequence, startInAddress());
   }
@@ -298,7 +305,7 @@ export class ThreadPanel {
   /** A reply is read once it was on the screen of an attended tab. */
   #markRead() {
     const thread = this.#thread;
-    if (!thread || !this.#reading || this.#start) return;
+    if (!thread || !this.#reading || this.#start || this.#hasGap) return;
     const { scrollTop, clientHeight } = this.#scroller;
     const { rows, listedAfter, summary } = thread;
     const endOf = (/** @type {HTMLElement} */ element) => element.offsetTop + element.offsetHeight;

@@ -14,6 +14,7 @@ import { movedTo } from '../make_private/moves.js';
 import { MessageRows, placeOf, scrollUpFor, threadInAddress } from './message_rows.js';
 import { arrange, attributedWords } from './message_view.js';
 import { nameText } from '../people/names.js';
+import { viewerClosed } from '../files/attachments.js';
 import { outage } from '../lib/outage.js';
 import { continues, entriesOf, firstOf, lastOf, leadsTo } from '../offline/tail.js';
 import { Reading } from './reading.js';
@@ -43,6 +44,7 @@ const ABSENCES = {
 };
 const NO_PERMISSION = 'You do not have permission to read this channel.';
 const NOT_KEPT = 'are not kept on this device. They will load when the connection is back.';
+const OVERDUE_MS = 3000;
 const EARLY_MAX = 1000; // live messages that wait for the opening
 
 // Events: `messages`, with the live ones as its detail; `change`, when a message may read differently or the channel
@@ -55,7 +57,8 @@ export class Timeline extends EventTarget {
   asidesOf = /** @type {() => import('./asides.js').Aside[]} */ (() => []); // of the open channel
   visit = /** @type {import('../offline/visit.js').Visit | null} */ (null); // the open channel's part of the offline copy
   #copy;
-  #kept = null; // {tail, target, spot, isReloaded} while the rows are from the copy, and not confirmed
+  #isRestart = false;
+  #kept = null; // {tail, target, spot, isReloaded, isOverdue} while the rows are from the copy, and not confirmed
   #early = null; // the live messages since the subscription began, until the visit is current
   #client;
   #memory;
@@ -158,6 +161,12 @@ export class Timeline extends EventTarget {
 
   get isCurrent() { return this.#hasBegun && !this.#kept; }
 
+  // The cluster is late in confirming the kept rows. In a tunnel, the connection still seems open.
+  get isOverdue() { return this.#kept?.isOverdue === true; }
+
+  // The channel opens anew, because its rows cannot be continued.
+  get isRestarting() { return this.#isRestart && !this.#hasBegun; }
+
   get firstKept() { return this.#transcript?.firstKept ?? 1; }
 
   get readUpTo() { return this.#memory.markIn(this.#channelId); }
@@ -165,8 +174,8 @@ export class Timeline extends EventTarget {
   get hasUnread() { return this.#reading?.hasDivider ?? false; }
 
   // `sequence`: of the message to begin with, as a link names it.
-  open(channelId, sequence = 0, drawsKept = true) {
-    this.close();
+  open(channelId, sequence = 0, isRestart = false) {
+    this.close(isRestart);
     open.channelId = channelId;
     this.#linked = sequence;
     this.#edge.textContent = 'Loading…';
@@ -175,7 +184,7 @@ export class Timeline extends EventTarget {
     const visit = this.#copy.visit(channelId, (tail, deleted) => this.#reread(tail, deleted));
     this.visit = visit;
     this.#early = visit && [];
-    if (drawsKept) visit?.kept.then((tail) => { if (tail && isOpen() && !this.#hasBegun) this.#beginKept(tail); });
+    if (!isRestart) visit?.kept.then((tail) => { if (tail && isOpen() && !this.#hasBegun) this.#beginKept(tail); });
     this.scheduleSettle();
     let wasLive = false;
     const transcript = new Transcript({ client: this.#client, channelId, visit, shown: () => this.#items, onChange: this.scheduleSettle });
@@ -204,7 +213,7 @@ export class Timeline extends EventTarget {
       onEnd: (error) => {
         if (!isOpen() || error.reason === 'CLUSTER_CHANGED') return; // the page starts again
         if (error.reason === 'CURSOR_TRIMMED') {
-          this.open(channelId, 0, false); // what comes next is not kept any more
+          this.open(channelId, 0, true); // what comes next is not kept any more
           return;
         }
         if (movedTo(error)) {
@@ -224,7 +233,8 @@ export class Timeline extends EventTarget {
     });
   }
 
-  close() {
+  close(isRestart = false) {
+    this.#isRestart = isRestart;
     if (this.#channelId !== null) this.#savePlace();
     this.#subscription?.close();
     this.#transcript?.close();
@@ -422,7 +432,12 @@ export class Timeline extends EventTarget {
     const isReloaded = this.#isReloaded;
     const target = this.#firstTarget(this.#channelOf(this.#channelId)?.marks);
     const isKept = !target || (leadsTo(tail, target.sequence) && target.sequence <= this.#latest);
-    this.#kept = { tail, isReloaded, target: isKept ? null : target };
+    const kept = { tail, isReloaded, target: isKept ? null : target, isOverdue: false };
+    this.#kept = kept;
+    setTimeout(() => {
+      kept.isOverdue = true;
+      if (this.#kept === kept) this.scheduleSettle();
+    }, OVERDUE_MS);
     if (isKept) this.#drawKept(target && { ...target, isSought: true });
     this.scheduleSettle();
   }
@@ -443,7 +458,8 @@ export class Timeline extends EventTarget {
     const [kept, early] = [this.#kept, this.#early];
     const isContinued = !kept || (tail && continues(tail, kept.tail));
     if (!isContinued || early.length > EARLY_MAX) {
-      this.open(visit.channelId, kept?.spot && kept.spot !== this.#spot ? 0 : this.#linked, false);
+      if (tail) await viewerClosed(); // its photos are those of the kept rows
+      if (this.visit === visit) this.open(visit.channelId, kept?.spot && kept.spot !== this.#spot ? 0 : this.#linked, true);
       return;
     }
     this.#kept = null;
@@ -481,6 +497,7 @@ export class Timeline extends EventTarget {
   // The tail and the subscription may overlap.
   #arrived(messages) {
     if (this.#early) {
+      if (this.#kept) this.#transcript.take(messages.filter(({ kind }) => kind === 'DELETE'));
       if (this.#early.length <= EARLY_MAX) this.#early.push(...messages);
       return;
     }
