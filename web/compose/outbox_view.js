@@ -4,6 +4,7 @@ import { attachmentsElement } from '../files/attachments.js';
 import { byId, make, perFrame } from '../lib/dom.js';
 import { explainFileError } from '../files/file_words.js';
 import { outboxElement, showStatus, showTarget } from '../messages/message_view.js';
+import { threadInAddress } from '../messages/message_rows.js';
 import { UNSENDABLE } from './outbox.js';
 import { pending } from '../messages/pending_changes.js';
 import { copiesOf } from './unsent_files.js';
@@ -17,6 +18,14 @@ const OUTAGES = { lost: 'Waiting for a connection…', quorum: 'Waiting for the 
 const FINAL = ['FILE_NOT_FOUND', 'TARGET_NOT_FOUND'];
 
 const hasText = ({ kind, text }) => text !== '' && kind !== 'REACTION';
+
+// A channel and its threads show the same list, because their messages wait for each other.
+function otherPlaceOf({ inThread, alsoInChannel, targetSequence }) {
+  const open = threadInAddress();
+  if (!open) return inThread && !alsoInChannel ? 'In a thread' : '';
+  if (Number(targetSequence) === open) return '';
+  return inThread ? 'In another thread' : 'Outside this thread';
+}
 
 function elementOf(entry, uploadRows) {
   const element = outboxElement(entry);
@@ -86,6 +95,7 @@ export class OutboxView {
   // In another cluster, the same sequence is another message.
   #showTargets() {
     for (const { element, entry } of this.#rows.values()) {
+      element.querySelector('.message-status').dataset.place = entry.kind ? '' : otherPlaceOf(entry);
       if (!entry.kind) continue;
       const isHere = entry.reason !== 'CLUSTER_CHANGED' && entry.channelId === this.#timeline.channelId;
       showTarget(element, entry, isHere ? this.#timeline.quoteOf(Number(entry.targetSequence)) : { isGone: true });
