@@ -3,6 +3,7 @@
 import { part, setText } from '../lib/dom.js';
 import { explain } from '../lib/format.js';
 import { memory } from '../lib/memory.js';
+import { tab } from '../store/state.js';
 
 const ONLY_IN_TAB = 'Only while a tab is open';
 export const HOME_SCREEN = 'For notifications on this device, tap Share, then "Add to Home Screen", and open the chat from there.';
@@ -172,6 +173,7 @@ export class Push {
 
   /** @param {string} text */
   #say(text) {
+    tab.pushNote = text;
     setText(part('push-note'), text);
     part('push-test').hidden = this.#endpoint === '';
   }

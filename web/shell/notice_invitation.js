@@ -3,6 +3,7 @@ import { BLOCKED, areNoticesOn } from '../channels/notice_settings.js';
 import { icon, make, part } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { memory } from '../lib/memory.js';
+import { isSharedComputer } from '../offline/lease.js';
 import { HOME_SCREEN, needsHomeScreen } from '../push/push.js';
 import { watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
@@ -16,7 +17,8 @@ function invite({ noticeSettings, sidebar }) {
   const accept = button('Notify me', async () => {
     dismiss();
     await noticeSettings.turn(true);
-    if (!areNoticesOn()) sidebar.tell(BLOCKED);
+    if (Notification.permission === 'denied') sidebar.tell(BLOCKED);
+    if (areNoticesOn()) watch((first) => first || tab.pushNote, (note) => sidebar.tell(`Notifications are on. ${note}`), '');
   }, 'text-button');
   const close = button('', dismiss, 'icon-button');
   close.setAttribute('aria-label', 'No, thanks');
@@ -32,7 +34,7 @@ export function startInvitation(parts) {
     document.getElementById('notice-invitation')?.remove();
     const { isDirect, mentions } = parts.channels.get(channelId) ?? {};
     const isUndecided = needsHomeScreen() || (window.isSecureContext && window.Notification?.permission === 'default');
-    if (!isUndecided || memory.wasInvited || !(isDirect || mentions > 0)) return;
+    if (!isUndecided || memory.wasInvited || isSharedComputer() || !(isDirect || mentions > 0)) return;
     memory.wasInvited = true;
     invite(parts);
   });

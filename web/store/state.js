@@ -61,6 +61,7 @@ export const tab = store.record({ name: 'tab', isPersisted: false }, {
   confirmations: 0, // how often
   isSwept: false, // every page of the channel list has arrived
   isListed: false, // the same, since the watch last connected
+  pushNote: '', // whether notifications arrive with the tab closed
   hasPreferences: false, // from a node
   connection: { shown: 'starting', level: 'wait', sign: 'Connecting…', line: 'Connecting…', detail: '' },
   health: /** @type {import('../cluster/cluster_health.js').Health | null} */ (null),
