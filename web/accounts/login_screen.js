@@ -76,7 +76,8 @@ export class LoginScreen {
 
   /** @param {string} text replaces the text of wait(); a form stays as it is */
   explainWait(text) {
-    if (this.#element.isConnected && !this.#element.querySelector('form')) setText(this.#element.querySelector('#login-why'), text);
+    if (!this.#element.isConnected || this.#element.querySelector('form')) return;
+    setText(this.#element.querySelector('#login-why'), tabNotes.get('ended') === 'NOT_REVOKED' ? `You are logged out in this browser. ${text}` : text);
   }
 
   /**
