@@ -441,6 +441,7 @@ for (const start of [startActions, startAlerts, startInvitation]) start(parts);
 for (const start of [startNavigation, startOpenChannel, startTitle, startClusterBanner, startNotifying, startKeys, startThemeSwitch, startFileCache]) start(parts);
 afterChange(() => tab.connection.shown, () => outboxView.render());
 timeline.addEventListener('messages', ({ detail }) => { if (detail.some(({ isImported }) => isImported)) channels.suspectImport(); });
+timeline.addEventListener('change', () => outbox.dropShown());
 watchVersion(client);
 watchShares(composer);
 followViewport();

@@ -267,6 +267,9 @@ export class Outbox {
     this.#onChange();
   }
 
+  // A subscription that began after a message was stored never delivers it.
+  dropShown() { this.delivered(this.#entries.filter(({ state, channelId, storedSequence }) => state === 'sent' && this.#isShown(channelId, storedSequence))); }
+
   // A message that a subscription delivers is stored, whatever the answer was.
   delivered(messages) {
     const ids = new Set(messages.map((message) => message.clientMessageId));
@@ -567,7 +570,7 @@ export class Outbox {
     const isAwaited = !entry.kind && entry.channelId === this.#channelId && !this.#isShown(entry.channelId, sequence);
     if (isAwaited && this.#entries.includes(entry)) {
       // It stays until the subscription delivers it, so that it does not flicker.
-      entry.state = 'sent';
+      Object.assign(entry, { state: 'sent', storedSequence: sequence });
       this.#unstore(entry);
     } else {
       this.#drop(entry);
