@@ -27,7 +27,7 @@ async function open(address, viewport) {
   await page.clock.install();
   await page.addInitScript(() => {
     navigator.setAppBadge = async (count) => { window.badge = count; };
-    window.Notification = { permission: 'default' };
+    window.Notification = { permission: 'default', async requestPermission() { return Object.assign(this, { permission: 'granted' }).permission; } };
   });
   await page.routeWebSocket(/\/ws$/, (socket) => (isCut ? socket.close() : sockets.push(socket.connectToServer(), socket)));
   page.cut = async () => {
@@ -102,6 +102,14 @@ test('what is meant for the user shows on the arrow, on the icon and in one noti
   await go(page, bob);
   await counts(2);
   assert.equal(await page.isVisible('#notice-invitation'), false);
+});
+
+test('"Notify me" says if notifications need an open tab', async () => {
+  const page = await open('#general', PHONE);
+  await page.evaluate(() => { delete window.PushManager; });
+  await go(page, await directOf(scene.bob));
+  await press(page, 'Notify me', '#notice-invitation');
+  await see(page, '#sidebar-note', 'Notifications are on. Only while a tab is open');
 });
 
 test('what is done or opened without a connection ends as it would have with one', async () => {

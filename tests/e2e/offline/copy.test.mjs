@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
 import { blackPng } from '../../integration/lib/images.mjs';
-import { WITHOUT_WORKER, assertNoComplaints, launch, visit } from '../lib/browser.mjs';
+import { WITHOUT_WORKER, assertNoComplaints, launch, say, visit } from '../lib/browser.mjs';
 import { fromAccountMenu } from '../lib/sidebar.mjs';
 import { PASSWORD, SETUP_CODE, Team, join } from '../lib/team.mjs';
 
@@ -154,6 +154,42 @@ test('rows neither move nor are replaced when the cluster confirms them', async 
   await go('general');
 });
 
+test('"Mark all as read" after an offline start spares what has arrived unseen, and that is announced', async () => {
+  await root.send({ channelId: 'unread', text: '@ann known' });
+  await Promise.all([kept('tail', 'unread', 'known'), kept('state', '', 'inboxUnread\\",1')]);
+  await reload({ isOffline: 'yes' });
+  await Promise.all([see('#banner'), see('#back-count')]);
+  await root.send({ channelId: 'old', text: '@ann unseen' });
+  await page.locator('#read-all-button').dispatchEvent('click');
+  await page.locator('#back-count').waitFor({ state: 'hidden' });
+  await connect();
+  await see('#alert-notice');
+  await page.waitForFunction(() => !localStorage['raftogram.@ann/actions']);
+  assert.deepEqual((await ann.call('ListInbox', { unreadOnly: true })).items.map(({ text }) => text), ['@ann unseen']);
+});
+
+test('a reconnection that restarts the timeline closes neither the viewer nor the thread', async () => {
+  const { fileId } = await root.upload({ channelId: 'old', data: blackPng(40, 30), name: 'b.png', contentType: 'image/png' });
+  const { sequence } = await root.send({ channelId: 'old', text: 'photo', fileIds: [fileId] });
+  await go(`old/${sequence}/thread`);
+  await kept('preview', fileId, '{}');
+  await reload({ isOffline: 'yes' });
+  await see('#thread-messages img');
+  await say(page, 'from the tunnel');
+  await page.locator('#thread-messages img').click();
+  await see('#image-dialog');
+  await page.evaluate(() => new MutationObserver(() => { window.hasBoxMoved = true; }).observe(document.querySelector('.thread-box'), { childList: true }));
+  await root.send({ channelId: 'old', text: 'in the gap', targetSequence: sequence, inThread: true });
+  await flood('old', 201);
+  await connect();
+  await kept('tail', 'old', 'from the tunnel');
+  await page.locator('#image-dialog').getByRole('button', { name: 'Close' }).click();
+  await see('#thread-messages', /in the gap.*from the tunnel/s);
+  await page.locator('#outbox > li').waitFor({ state: 'detached' });
+  assert.equal(await page.evaluate(() => window.hasBoxMoved), undefined);
+  await go('general');
+});
+
 test('the copy ends after 30 days without a connection, and when the clock is set back', async () => {
   await page.evaluate(() => { localStorage['raftogram.session'] = JSON.stringify({ ...JSON.parse(localStorage['raftogram.session']), expiresUnixMs: 9e12 }); });
   await reload({ isOffline: 'yes', shiftMs: 29 * DAY_MS });
@@ -198,6 +234,7 @@ test('a logout erases the copy, also offline and with another tab', async () => 
   await fromAccountMenu(page, '#name-button');
   await Promise.all([page.getByRole('button', { name: 'Log out', exact: true }).click(), flood('general', 3), page.waitForEvent('load')]);
   await erased();
+  await see('#login-why', 'logged out in this browser');
   await other.close();
   await connect();
 });
