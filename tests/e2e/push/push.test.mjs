@@ -254,15 +254,17 @@ test('the tab obeys the settings as push does: a name passes a muted channel, an
   await ann.call('SetStatus', { isQuiet: true }, RETRY);
   await page.evaluate(async () => {
     const { client } = await window.importApp();
+    // The tab claims a message, and then asks for the status. The page's own alert asks too, but claims nothing.
+    window.claimsWhileQuiet = [];
     client.call = async (method, ...rest) => {
+      const { held } = await navigator.locks.query();
       const response = await client.constructor.prototype.call.call(client, method, ...rest);
-      window.knowsQuiet ||= response.users?.some(({ status }) => status?.isQuiet) && window.hasInbox;
-      window.hasInbox ||= response.items?.some(({ text }) => text.includes('hush'));
+      if (response.users?.some(({ status }) => status?.isQuiet)) window.claimsWhileQuiet.push(...held.map(({ name }) => name));
       return response;
     };
   });
-  await bob.send({ channelId: 'ops', text: '@ann hush', targetSequence: '1', inThread: true });
-  await page.waitForFunction(() => window.knowsQuiet);
+  const { sequence } = await bob.send({ channelId: 'ops', text: '@ann hush', targetSequence: '1', inThread: true });
+  await page.waitForFunction((end) => window.claimsWhileQuiet.some((name) => name.includes('"#ops/') && name.endsWith(end)), ` ${sequence}`);
   await ann.call('SetStatus', {}, RETRY);
   await bob.send({ channelId: 'ops', text: '@ann loud', targetSequence: '1', inThread: true });
   await until('the tab\'s notification', async () => (await told()).length > 1);
