@@ -16,7 +16,7 @@
 #include "daemon/restore.h"
 #include "daemon/salvage.h"
 #include "daemon/start_watch.h"
-#include "preview/preview.h"
+#include "previews/preview.h"
 #include "storage/wal.h"
 #include "json/json.h"
 

@@ -45,8 +45,8 @@ HARMLESS = {
     "node/fetch/fetch.c": {"transfer_start"},  # claims no exception
     "node/fetch/poster.c": {"transfer_start", "socket"},  # the same; the socket is for a transfer that has passed
     "node/net/send_ring.c": {"io_uring_queue_init", "io_uring_queue_init_params"},  # sends to accepted clients
-    "node/preview/process.c": {"posix_spawn"},  # itself, as a decoder without a network
-    "node/preview/sandbox.c": {"socket"},  # checks that it is denied
+    "node/previews/process.c": {"posix_spawn"},  # itself, as a decoder without a network
+    "node/previews/sandbox.c": {"socket"},  # checks that it is denied
     "node/s3/attempt.c": {"transfer_start"},  # claims the exception by the request's method
     "node/services/backups/": {"backups_open"},  # daemon_load_config() leaves no destination
     "node/tls/connection.c": {"getnameinfo"},  # numeric

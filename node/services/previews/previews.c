@@ -5,7 +5,7 @@
 #include "base/thread.h"
 #include "chat/files/file_queries.h"
 #include "dispatch/handler.h"
-#include "preview/preview.h"
+#include "previews/preview.h"
 #include "services/previews/cache.h"
 
 #include <inttypes.h>

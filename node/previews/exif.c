@@ -1,5 +1,5 @@
 /* Finds the orientation in the first directory of Exif data. */
-#include "preview/preview_internal.h"
+#include "previews/preview_internal.h"
 
 #define ENTRY_BYTES 12
 #define TAG_ORIENTATION 0x0112

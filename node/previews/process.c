@@ -2,7 +2,7 @@
  */
 #include "base/clock.h"
 #include "base/log.h"
-#include "preview/preview_internal.h"
+#include "previews/preview_internal.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* Reads and writes PNG with libpng. Of an APNG it reads the default image. */
-#include "preview/preview_internal.h"
+#include "previews/preview_internal.h"
 
 #include <png.h>
 

@@ -1,5 +1,5 @@
 /* All that the node itself reads of an image. */
-#include "preview/preview_internal.h"
+#include "previews/preview_internal.h"
 
 enum preview_format preview_format_of(struct bytes image)
 {

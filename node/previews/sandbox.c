@@ -1,6 +1,6 @@
 /* Confines the child. It uses prctl() and prlimit(), because the shipped units forbid the system
  * calls seccomp and setrlimit. */
-#include "preview/preview_internal.h"
+#include "previews/preview_internal.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,6 +1,6 @@
 /* Scales and turns pixels. Each pixel of the preview is the average of the area that it covers,
  * weighted by alpha, so the source is needed only one row at a time. */
-#include "preview/preview_internal.h"
+#include "previews/preview_internal.h"
 
 #include <stdlib.h>
 

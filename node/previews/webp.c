@@ -1,5 +1,5 @@
 /* Reads WebP, or its first frame, with libwebp, which scales while it decodes. */
-#include "preview/preview_internal.h"
+#include "previews/preview_internal.h"
 
 #include <webp/decode.h>
 #include <webp/demux.h>

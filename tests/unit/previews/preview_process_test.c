@@ -1,7 +1,7 @@
 /* The node against a child that hangs or lies. That child is this program, which enters the real
  * sandbox, and then sends its input back as its response. */
 #include "base/clock.h"
-#include "preview/preview_internal.h"
+#include "previews/preview_internal.h"
 
 #include <errno.h>
 #include <setjmp.h>

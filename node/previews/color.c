@@ -1,5 +1,5 @@
 /* Converts colors to sRGB with Little CMS. A malformed profile is ignored, as in browsers. */
-#include "preview/preview_internal.h"
+#include "previews/preview_internal.h"
 
 #include <lcms2.h>
 

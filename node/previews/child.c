@@ -1,5 +1,5 @@
 /* The life of the child: one image from stdin, and its preview to stdout. */
-#include "preview/preview_internal.h"
+#include "previews/preview_internal.h"
 
 #include <errno.h>
 #include <stdio.h>

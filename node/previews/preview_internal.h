@@ -3,7 +3,7 @@
 #ifndef RAFTOGRAM_PREVIEW_INTERNAL_H
 #define RAFTOGRAM_PREVIEW_INTERNAL_H
 
-#include "preview/preview.h"
+#include "previews/preview.h"
 
 #define PIXELS_MAX (UINT64_C(64) << 20)
 #define CHILD_MEMORY_BYTES (512u << 20)

@@ -1,5 +1,5 @@
 /* Reads and writes JPEG with libjpeg-turbo. */
-#include "preview/preview_internal.h"
+#include "previews/preview_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
