@@ -81,7 +81,7 @@ describe('guards of files in S3', () => {
 
   test('spools and connections leave the last descriptors to the node', needs(runs('prlimit', '--version'), 'no prlimit(1)'), async () => {
     store.interceptMarker = () => true; // no response, so that its connection cannot be reused
-    await restart();
+    await restart({}, { previews: false }); // the check of their sandbox holds descriptors for a moment
     const { pid } = node.process.child;
     const client = cluster.client(node);
     const countOpen = () => readdirSync(`/proc/${pid}/fd`).length;
