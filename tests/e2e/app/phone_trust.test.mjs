@@ -29,7 +29,16 @@ async function open(address, viewport) {
     navigator.setAppBadge = async (count) => { window.badge = count; };
     window.Notification = { permission: 'default', async requestPermission() { return Object.assign(this, { permission: 'granted' }).permission; } };
   });
-  await page.routeWebSocket(/\/ws$/, (socket) => (isCut ? socket.close() : sockets.push(socket.connectToServer(), socket)));
+  await page.routeWebSocket(/\/ws$/, (socket) => {
+    if (isCut) {
+      socket.close();
+      return;
+    }
+    const server = socket.connectToServer();
+    sockets.push(server, socket);
+    // Playwright would also forward to a closed socket, which the browser logs as an error.
+    socket.onMessage((frame) => sockets.includes(server) && server.send(frame));
+  });
   page.cut = async () => {
     isCut = true;
     await Promise.all(sockets.splice(0).map((socket) => socket.close()));
