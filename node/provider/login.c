@@ -35,6 +35,7 @@ struct login {
     bool has_asked_userinfo;
     bool misses_email; /* because of an outage of userinfo */
     bool wants_email;
+    bool has_addresses;
     enum flow_grant grant;
     struct auth_claims claims;
     char error[PROVIDER_ERROR_BYTES_MAX];
@@ -222,9 +223,12 @@ static bool is_email_withheld(const struct login *login)
         login->config->oidc.allows_missing_email) {
         return false;
     }
-    /* RFC 6749, 5.1: an unstated scope is the one that reached the provider. */
-    return login->grant == FLOW_GRANT_UNSTATED ? login->discovery.lists_email
-                                               : login->grant == FLOW_GRANT_PARTIAL;
+    if (login->grant != FLOW_GRANT_UNSTATED) {
+        return login->grant == FLOW_GRANT_PARTIAL;
+    }
+    /* RFC 6749, 5.1: an unstated scope is the one that reached the provider. A team that uses no
+     * addresses is not locked out just because somebody was erased. */
+    return login->discovery.lists_email || (login->discovery.offers_email && login->has_addresses);
 }
 
 /* Returns why the person must not get a new account, or "". */
@@ -387,6 +391,7 @@ void provider_finish_login(struct provider *provider, const struct provider_call
     login->redirect_uri = callback->redirect_uri;
     login->not_before_ms = callback->not_before_ms;
     login->wants_email = callback->wants_email;
+    login->has_addresses = callback->has_addresses;
     login->has_issuer = callback->issuer.data != NULL;
     buf_append(&login->code, callback->code.data, callback->code.size);
 

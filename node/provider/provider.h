@@ -90,6 +90,7 @@ struct provider_callback {
     const char *address;      /* the client's */
     int64_t not_before_ms;    /* not 0: the person must have authenticated since this wall time */
     bool wants_email;         /* an address could restrict a newcomer */
+    bool has_addresses;       /* the cluster knows any */
 };
 
 /* With rc 0, `person` is the callee's, for principal_drop(). Otherwise `error` is a sentence for

@@ -82,6 +82,12 @@ bool chat_restricts_addresses(struct chat *chat)
             may_have_any(chat, RECORD_PREFIX(erased_identity_record)));
 }
 
+bool chat_has_addresses(struct chat *chat)
+{
+    return may_have_any(chat, RECORD_PREFIX(restricted_address_record)) ||
+           may_have_any(chat, RECORD_PREFIX(email_index_record));
+}
+
 int chat_find_avatar(struct chat *chat, struct bytes id, struct buf *out)
 {
     buf_reset(out);

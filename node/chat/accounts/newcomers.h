@@ -26,5 +26,7 @@ bool chat_refuses_newcomer(struct chat *chat, const struct account_change *chang
 /* False if no address can restrict a newcomer. An erased identity counts, since its hash looks like
  * that of an address. Any thread. */
 bool chat_restricts_addresses(struct chat *chat);
+/* False if no account and no guest's invite has an address. Any thread. */
+bool chat_has_addresses(struct chat *chat);
 
 #endif

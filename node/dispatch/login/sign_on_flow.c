@@ -327,6 +327,7 @@ void sign_on_finish(struct dispatch *dispatch, const struct sign_on_request *req
     }
     step->is_connection |= start_ms > 0;
     callback.wants_email = wants_email(step);
+    callback.has_addresses = chat_has_addresses(step->dispatch->chat);
     /* Not every provider reports a refused scope as invalid_scope. */
     const bool has_failed = split.secrets.size > 0 && request->error.size > 0;
     if (has_failed && retry.size == 0 && adds_email(step)) {

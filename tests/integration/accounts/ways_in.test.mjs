@@ -364,7 +364,10 @@ describe('ways in', needsRelay(), () => {
     const claims = { sub: 'gus', name: 'Gus', preferred_username: 'gus', roles };
     assert.match(await browser.begin(), /scope=openid%20profile%20email&/);
     assert.match((await browser.logIn(claims, { email, email_verified: true })).error, /belongs to a guest/);
-    assert.match((await browser.finish(withoutEmail(await browser.begin()), claims)).error, /needs your mail address/);
+    for (const omitsScope of [true, false]) {
+      provider.omitsScope = omitsScope;
+      assert.match((await browser.finish(withoutEmail(await browser.begin()), claims)).error, /needs your mail address/);
+    }
   });
 
   test('after disabling, the added scope confirms the address of a linked account only if it was confirmed', async () => {
