@@ -12,11 +12,13 @@
 static void add_author(struct missed_cause *cause, struct bytes id)
 {
     const struct reader_key author = reader_key_of(id);
-    if (cause->author_count == 0) {
-        cause->author = author;
-        cause->author_count = 1;
-    } else if (memcmp(&author, &cause->author, sizeof(author)) != 0) {
-        cause->author_count = 2;
+    for (size_t i = 0; i < cause->author_count; i++) {
+        if (memcmp(&author, &cause->authors[i], sizeof(author)) == 0) {
+            return;
+        }
+    }
+    if (cause->author_count < MISSED_CAUSE_AUTHORS_MAX) {
+        cause->authors[cause->author_count++] = author;
     }
 }
 

@@ -1,4 +1,4 @@
-/* Finds out whether one author alone causes a mail. A webhook counts as its creator, since a member
+/* Finds the authors who cause a mail. A webhook counts as its creator, since a member
  * can create many. It may wait for the disk. */
 #ifndef RAFTOGRAM_SERVICES_NOTIFICATIONS_MISSED_CAUSE_H
 #define RAFTOGRAM_SERVICES_NOTIFICATIONS_MISSED_CAUSE_H
@@ -6,10 +6,13 @@
 #include "chat/attention/attention.h"
 #include "chat/chat.h"
 
+#define MISSED_CAUSE_AUTHORS_MAX 32
+
 /* Starts zeroed. */
 struct missed_cause {
-    struct reader_key author; /* the first; zero if there are only hooks of unknown creators */
-    unsigned author_count;    /* stops at 2 */
+    /* The first stays zero if there are only hooks of unknown creators. */
+    struct reader_key authors[MISSED_CAUSE_AUTHORS_MAX];
+    size_t author_count;
     size_t hooks_read;
 };
 

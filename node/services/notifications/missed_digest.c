@@ -27,7 +27,7 @@ struct gathering {
 
 static bool seeks_authors(const struct missed_digest *digest)
 {
-    return digest->cause != NULL && digest->cause->author_count < 2;
+    return digest->cause != NULL && digest->cause->author_count < MISSED_CAUSE_AUTHORS_MAX;
 }
 
 /* With a higher limit, a more important message may still come. */

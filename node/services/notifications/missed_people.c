@@ -293,20 +293,23 @@ static bool examine(struct missed_people *people, struct person *person, struct 
     return false;
 }
 
-/* Returns false if the mail has to wait for its only author's share. */
+/* Charges the first author who has share left. Returns false if the mail has to wait. */
 static bool take_share(struct missed_people *people, struct person *person,
                        const struct missed_cause *cause)
 {
-    if (person->is_counted || person->mail.planned_ms != 0 || cause->author_count > 1) {
+    if (person->is_counted || person->mail.planned_ms != 0) {
         return true;
     }
-    person->is_counted = missed_shares_take(&people->shares, &cause->author, &person->reader,
-                                            people->term->options.missed_per_day, people->now_ns);
+    for (size_t i = 0; !person->is_counted && i < MAX(cause->author_count, 1); i++) {
+        person->is_counted =
+            missed_shares_take(&people->shares, &cause->authors[i], &person->reader,
+                               people->term->options.missed_per_day, people->now_ns);
+    }
     if (!person->is_counted && !person->is_over_share) {
         person->is_over_share = true;
         warn(people, "missed_mail_postponed",
-             "a mail to this user waits, because its only author has used up their share",
-             "user_id", person->user_id);
+             "a mail to this user waits, because its authors have used up their shares", "user_id",
+             person->user_id);
     }
     return person->is_counted;
 }

@@ -1,4 +1,4 @@
-/* Each author's share of the mails that they alone cause: one for each recipient in 24 hours, so
+/* Each author's share of the mails that they cause: one for each recipient in 24 hours, so
  * that an announcement reaches a team of any size, and a budget for all further ones. */
 #ifndef RAFTOGRAM_SERVICES_NOTIFICATIONS_MISSED_SHARES_H
 #define RAFTOGRAM_SERVICES_NOTIFICATIONS_MISSED_SHARES_H

@@ -72,3 +72,19 @@ test('mail beyond the share of an author and their hooks waits, and leaves with 
   await cyd.call('SendMessage', { channelId, payload: Buffer.from('@bob fifth') });
   assert.match((await bob.next()).text, /third.*fourth.*fifth/s);
 });
+
+test('two authors together get no more than their two shares', needsRelay(), async (t) => {
+  const mailing = await Mailing.start(1);
+  t.after(() => mailing.destroy());
+  const [bob, cyd] = [await mailing.person('bob'), await mailing.person('cyd')];
+  const channelId = await mailing.channel(bob, cyd);
+  const together = () => Promise.all([mailing.send(channelId, '@bob'), cyd.call('SendMessage', { channelId, payload: Buffer.from('@bob') })]);
+  await mailing.reload({ missed_per_day: 28 }); // seven at once, and one further mail for each author
+  for (let count = 0; count < 4; count++) {
+    await together();
+    await bob.next();
+  }
+  await together();
+  await mailing.team.cluster.nodes[0].process.event('missed_mail_postponed');
+  assert.equal(bob.mails().length, 4);
+});
