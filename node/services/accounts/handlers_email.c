@@ -180,6 +180,7 @@ static int foresee(struct address_work *task, const struct mail_change *change,
                        ? COMMAND_EMAIL_TAKEN
                        : COMMAND_OK;
         task->notice = mail_create_notice(dispatch, &account, pending.email);
+        task->work->request.deadline_ns = UINT64_MAX; /* see mail_send_notice() */
     }
     for (size_t i = 0; i < RECORDS; i++) {
         buf_finish(&memory[i]);
@@ -247,9 +248,9 @@ static void confirm_applied(struct work *work)
         (void)work_refuse(work, COMMAND_EMAIL_TAKEN);
         return;
     }
-    mail_send_in_background(work->dispatch, task->notice);
+    struct mail *notice = task->notice;
     task->notice = NULL;
-    accounts_respond_result(work);
+    mail_send_notice(work, notice, accounts_respond_result);
 }
 
 const struct method_row email_methods[] = {

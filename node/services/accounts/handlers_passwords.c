@@ -209,6 +209,7 @@ static void prepare_notice(struct account_work *task, const struct account_token
     struct account account;
     if (chat_find_account(dispatch->chat, invite->user_id, &memory, &account) == 0) {
         task->notice = mail_create_reset_notice(dispatch, &account, invite->email);
+        task->work->request.deadline_ns = UINT64_MAX; /* see mail_send_notice() */
     }
     buf_finish(&memory);
 }
@@ -329,9 +330,9 @@ static void register_applied(struct work *work)
     }
     struct account_work *task = accounts_work_of(work);
     if (!accounts_refuse_result(work)) {
-        mail_send_in_background(work->dispatch, task->notice);
+        struct mail *notice = task->notice;
         task->notice = NULL;
-        accounts_respond_session(work);
+        mail_send_notice(work, notice, accounts_respond_session);
     }
 }
 

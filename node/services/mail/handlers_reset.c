@@ -1,5 +1,5 @@
-/* RequestPasswordReset. It looks at the login only a while after it has responded, so neither the
- * response nor its time tells anything. Only a request that will be mailed writes a log entry. */
+/* RequestPasswordReset. It responds once the link is stored, and no earlier for a login that gets
+ * none. Only a request that will be mailed writes a log entry. */
 #include "base/errors.h"
 #include "base/text_file.h"
 #include "chat/accounts/account_queries.h"
@@ -14,12 +14,27 @@
 
 #include <ctype.h>
 #include <stdlib.h>
+#include <sys/param.h>
+
+/* A commit should end within the hold. The read barrier shows how slow the network is. */
+#define HOLD_MIN_NS (100 * NS_PER_MS)
+#define HOLD_MAX_NS (2 * NS_PER_S)
+#define HOLD_PER_BARRIER 4
+
+/* The call ends when the queue, the reader and any proposal have released it. */
+struct pending_call {
+    struct reset_hold hold;
+    struct work *work;
+    uint64_t begin_ns;
+    atomic_uint holders;
+};
 
 /* A link on its way through the log. */
 struct reset {
     struct mail_proposal proposal;
     struct list link; /* in state->resets */
     struct mail_state *state;
+    struct pending_call *call;
     struct mail *mail;
     uint8_t hash[ACCOUNT_HASH_BYTES];
     /* Those of the mail, which may be sent before the reset leaves the list. */
@@ -28,6 +43,25 @@ struct reset {
 };
 
 enum admission { RESET_ADMITTED, RESET_HAD_ENOUGH, RESET_NO_CAPACITY };
+
+static void release_call(struct reset_hold *hold)
+{
+    struct pending_call *call = CONTAINER_OF(hold, struct pending_call, hold);
+    Raftogram__V1__RequestPasswordResetResponse response =
+        RAFTOGRAM__V1__REQUEST_PASSWORD_RESET_RESPONSE__INIT;
+    if (atomic_fetch_sub(&call->holders, 1) == 1) {
+        const bool is_ok = call->work->call->status.code == DISPATCH_OK;
+        dispatch_finish_work(call->work, is_ok ? &response.base : NULL);
+    }
+}
+
+/* The caller is told only of a leader that was lost since the barrier. A lasting refusal, such as
+ * a full disk, would show that the account exists. */
+static bool has_lost_leader(enum node_outcome outcome)
+{
+    return outcome == NODE_NOT_LEADER || outcome == NODE_NO_QUORUM ||
+           outcome == NODE_COMMIT_UNKNOWN || outcome == NODE_DEADLINE || outcome == NODE_DRAINING;
+}
 
 /* Few links of an account are in flight, or a flood of requests would all be proposed. Each needs
  * room in the queue, or a stranger could use up an account's resets with mails that are dropped. */
@@ -72,12 +106,18 @@ static void on_applied(struct node_request *request)
     pthread_mutex_lock(&state->lock);
     list_remove(&reset->link);
     pthread_mutex_unlock(&state->lock);
+    if (has_lost_leader(request->outcome)) {
+        dispatch_status_of_outcome(state->dispatch, request, &reset->call->work->call->status);
+    }
+    release_call(&reset->call->hold);
     mail_proposal_finish(&reset->proposal);
     free(reset);
 }
 
-static void grant(struct mail_state *state, const struct account *account, uint32_t owner)
+static void grant(struct mail_state *state, const struct account *account,
+                  struct pending_call *call)
 {
+    const uint32_t owner = call->hold.owner;
     struct auth_secret code;
     struct reset *reset = calloc(1, sizeof(*reset));
     if (reset != NULL && auth_create_secret(AUTH_INVITE_PREFIX, &code) == 0) {
@@ -101,6 +141,8 @@ static void grant(struct mail_state *state, const struct account *account, uint3
                                                   .hash = {code.digest, sizeof(code.digest)},
                                                   .email = account->email},
                             &reset->proposal.command);
+        reset->call = call;
+        atomic_fetch_add(&call->holders, 1);
         mail_propose(state->dispatch, &reset->proposal, owner, on_applied);
         return;
     }
@@ -130,9 +172,8 @@ static bool check_invites(struct mail_state *state, struct bytes user_id, uint64
     return count < ACCOUNT_INVITES_MAX;
 }
 
-void mail_consider_reset(void *context, struct bytes login, uint32_t owner)
+static void consider(struct mail_state *state, struct bytes login, struct pending_call *call)
 {
-    struct mail_state *state = context;
     struct chat *chat = state->dispatch->chat;
     struct buf account_memory = {0};
     struct buf times_memory = {0};
@@ -143,7 +184,7 @@ void mail_consider_reset(void *context, struct bytes login, uint32_t owner)
         const uint64_t now_ms = (uint64_t)clock_wall_ms(clock_system());
         const size_t count = mail_recent_times(times.resets, now_ms).size / sizeof(uint64_t);
         if (count < MAIL_PER_HOUR_MAX && check_invites(state, account.id, now_ms)) {
-            grant(state, &account, owner);
+            grant(state, &account, call);
         }
     }
     buf_finish(&times_memory);
@@ -161,6 +202,14 @@ static bool request_prepare(struct work *work)
     if (!accounts_check_enabled(work) || !mail_check_enabled(work)) {
         return false;
     }
+    struct pending_call *call = calloc(1, sizeof(*call));
+    if (call == NULL) {
+        work_finish_with_error(work, ERR_NOMEM);
+        return false;
+    }
+    call->work = work;
+    call->begin_ns = clock_monotonic_ns(clock_system());
+    work_keep(work, call, free);
     work->request.kind = NODE_REQUEST_READ;
     work->request.needed_format = COMMAND_TEAM_FORMAT;
     return (login_of(work).size > 0 && login_of(work).size <= ACCOUNT_EMAIL_BYTES_MAX) ||
@@ -170,23 +219,27 @@ static bool request_prepare(struct work *work)
 
 static void request_read(struct work *work)
 {
-    Raftogram__V1__RequestPasswordResetResponse response =
-        RAFTOGRAM__V1__REQUEST_PASSWORD_RESET_RESPONSE__INIT;
     struct mail_state *state = mail_state_of(work->dispatch);
-    const uint32_t owner = dispatch_owner_of(&work->call->caller);
+    struct pending_call *call = work->kept;
     const struct bytes typed = login_of(work);
     char login[ACCOUNT_EMAIL_BYTES_MAX];
     for (size_t i = 0; i < typed.size; i++) {
         login[i] = (char)tolower(((const unsigned char *)typed.data)[i]);
     }
-    dispatch_finish_work(work, &response.base);
-    const int rc = reset_queue_push(&state->requested, (struct bytes){login, typed.size}, owner);
+    const uint64_t now_ns = clock_monotonic_ns(clock_system());
+    const uint64_t hold_ns = HOLD_MIN_NS + HOLD_PER_BARRIER * (now_ns - call->begin_ns);
+    call->hold = (struct reset_hold){.due_ns = now_ns + MIN(hold_ns, HOLD_MAX_NS),
+                                     .owner = dispatch_owner_of(&work->call->caller),
+                                     .release = release_call};
+    atomic_store(&call->holders, 2);
+    const int rc = reset_queue_push(&state->requested, &call->hold);
     if (rc != 0) {
-        mail_report_drop(state, "reset", "",
-                         rc == ERR_FULL     ? "too many resets were requested"
-                         : rc == ERR_CLOSED ? "the node is shutting down"
-                                            : "out of memory");
+        work->request.outcome = rc == ERR_CLOSED ? NODE_DRAINING : NODE_OVERLOADED;
+        work_finish_with_outcome(work);
+        return;
     }
+    consider(state, (struct bytes){login, typed.size}, call);
+    release_call(&call->hold);
 }
 
 const struct method_row mail_reset_methods[] = {

@@ -57,9 +57,10 @@ struct mail *mail_create_notice(struct dispatch *dispatch, const struct account 
  */
 struct mail *mail_create_reset_notice(struct dispatch *dispatch, const struct account *account,
                                       struct bytes email);
-/* Takes a notice, and sends it even if this node is lost. Its text enters the log, so it has no
- * code, and it must suit mail/plain.h. Accepts NULL. */
-void mail_send_in_background(struct dispatch *dispatch, struct mail *mail);
+/* Takes a notice, which may be NULL, and calls `respond` once it would outlast this node. Its text
+ * enters the log, so it has no code, and it must suit mail/plain.h. The call's command must have
+ * had no deadline, or a caller could have it applied after the call has ended, without a notice. */
+void mail_send_notice(struct work *work, struct mail *mail, void (*respond)(struct work *work));
 
 /* ---- for the daemon ---- */
 

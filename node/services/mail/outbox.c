@@ -26,6 +26,10 @@ struct held {
     struct mail_state *state;
     struct mail *mail;
     struct mail_proposal proposal; /* that precedes the sending */
+    /* The call that waits for the proposal, if any, and a copy of its result's items. */
+    struct work *work;
+    void (*respond)(struct work *work);
+    struct buf items;
     char user_id[MAIL_USER_ID_BYTES_MAX + 1];
     uint8_t hash[ACCOUNT_HASH_BYTES];
     uint8_t former_hash[ACCOUNT_HASH_BYTES]; /* of the record that it takes over */
@@ -104,6 +108,7 @@ static void release(struct held *held)
     list_remove(&held->link);
     pthread_mutex_unlock(&held->state->lock);
     mail_proposal_finish(&held->proposal);
+    buf_finish(&held->items);
     free(held);
 }
 
@@ -183,6 +188,9 @@ static void on_stored(struct node_request *request)
     struct held *held = CONTAINER_OF(request, struct held, proposal.request);
     const bool is_new = memcmp(held->hash, held->former_hash, sizeof(held->hash)) == 0;
     held->is_stored = request->outcome == NODE_OK && request->result.outcome == COMMAND_OK;
+    if (held->work != NULL) {
+        held->respond(held->work);
+    }
     if (held->is_stored || is_new) {
         submit(held);
     } else {
@@ -200,9 +208,11 @@ void mail_outbox_send_reset(struct mail_state *state, struct mail *mail, const u
     }
 }
 
-void mail_send_in_background(struct dispatch *dispatch, struct mail *mail)
+void mail_send_notice(struct work *work, struct mail *mail, void (*respond)(struct work *work))
 {
+    struct dispatch *dispatch = work->dispatch;
     if (mail == NULL) {
+        respond(work);
         return;
     }
     uint8_t hash[ACCOUNT_HASH_BYTES];
@@ -210,17 +220,24 @@ void mail_send_in_background(struct dispatch *dispatch, struct mail *mail)
     memcpy(mail->id, hash, sizeof(mail->id));
     struct held *held = hold(mail_state_of(dispatch), mail, hash, NULL);
     if (held == NULL) {
+        respond(work);
         return;
     }
     struct mail_change change = change_of(held, MAIL_OWE_NOTICE);
     change.email = bytes_of_text(mail->to);
     change.error = mail_plain_text(mail);
-    if (has_records(held->state) &&
+    struct bytes *items = &work->request.result.items;
+    buf_append(&held->items, items->data, items->size);
+    if (has_records(held->state) && !buf_failed(&held->items) &&
         change.email.size + change.error.size <= MAIL_NOTICE_BYTES_MAX) {
+        *items = buf_bytes(&held->items);
+        held->work = work;
+        held->respond = respond;
         mail_encode_command(&change, &held->proposal.command);
         mail_propose(dispatch, &held->proposal, NODE_OWNER_JOBS, on_stored);
     } else {
         submit(held);
+        respond(work);
     }
 }
 

@@ -1,24 +1,9 @@
-/* A request waits for those before it. They are due no later than its own longest delay. */
+/* One thread, which sleeps until the oldest hold is due. */
 #include "services/mail/reset_queue.h"
 
 #include "base/clock.h"
 #include "base/errors.h"
-#include "base/random.h"
 #include "base/thread.h"
-
-#include <stdlib.h>
-#include <string.h>
-
-#define DELAY_MIN_NS (50 * NS_PER_MS)
-#define DELAY_MAX_NS (250 * NS_PER_MS)
-
-struct request {
-    struct list link;
-    uint64_t due_ns;
-    uint32_t owner;
-    size_t login_size;
-    char login[];
-};
 
 static void *run_thread(void *context)
 {
@@ -30,30 +15,27 @@ static void *run_thread(void *context)
             pthread_cond_wait(&queue->changed, &queue->lock);
             continue;
         }
-        struct request *request = LIST_ENTRY(link, struct request, link);
-        while (!queue->is_stopping && clock_monotonic_ns(clock_system()) < request->due_ns) {
-            (void)thread_wait_until(&queue->changed, &queue->lock, request->due_ns);
+        struct reset_hold *hold = LIST_ENTRY(link, struct reset_hold, link);
+        while (!queue->is_stopping && clock_monotonic_ns(clock_system()) < hold->due_ns) {
+            (void)thread_wait_until(&queue->changed, &queue->lock, hold->due_ns);
         }
-        /* Before the work, whose duration must not show in the room that is left. */
         queue->count--;
-        tally_add(&queue->owners, request->owner, -1);
+        tally_add(&queue->owners, hold->owner, -1);
         pthread_mutex_unlock(&queue->lock);
-        queue->run(queue->context, (struct bytes){request->login, request->login_size},
-                   request->owner);
-        free(request);
+        hold->release(hold);
         pthread_mutex_lock(&queue->lock);
     }
     pthread_mutex_unlock(&queue->lock);
     return NULL;
 }
 
-static int admit(struct reset_queue *queue, struct request *request)
+static int admit(struct reset_queue *queue, struct reset_hold *hold)
 {
     if (queue->is_stopping) {
         return ERR_CLOSED;
     }
-    if (tally_of(&queue->owners, request->owner) >= RESET_QUEUE_SHARE_MAX ||
-        !tally_has_slot(&queue->owners, request->owner, queue->count, RESET_QUEUE_MAX)) {
+    if (tally_of(&queue->owners, hold->owner) >= RESET_QUEUE_SHARE_MAX ||
+        !tally_has_slot(&queue->owners, hold->owner, queue->count, RESET_QUEUE_MAX)) {
         return ERR_FULL;
     }
     if (!queue->has_thread &&
@@ -61,40 +43,24 @@ static int admit(struct reset_queue *queue, struct request *request)
         return ERR_NOMEM;
     }
     queue->has_thread = true;
-    tally_add(&queue->owners, request->owner, 1);
-    list_push_back(&queue->requests, &request->link);
+    tally_add(&queue->owners, hold->owner, 1);
+    list_push_back(&queue->requests, &hold->link);
     if (queue->count++ == 0) {
         pthread_cond_signal(&queue->changed);
     }
     return 0;
 }
 
-int reset_queue_push(struct reset_queue *queue, struct bytes login, uint32_t owner)
+int reset_queue_push(struct reset_queue *queue, struct reset_hold *hold)
 {
-    struct request *request = malloc(sizeof(*request) + login.size);
-    if (request == NULL) {
-        return ERR_NOMEM;
-    }
-    uint64_t number;
-    random_bytes(&number, sizeof(number));
-    request->due_ns =
-        clock_monotonic_ns(clock_system()) + DELAY_MIN_NS + number % (DELAY_MAX_NS - DELAY_MIN_NS);
-    request->owner = owner;
-    request->login_size = login.size;
-    memcpy(request->login, login.data, login.size);
     pthread_mutex_lock(&queue->lock);
-    const int rc = admit(queue, request);
+    const int rc = admit(queue, hold);
     pthread_mutex_unlock(&queue->lock);
-    if (rc != 0) {
-        free(request);
-    }
     return rc;
 }
 
-void reset_queue_init(struct reset_queue *queue, reset_fn run, void *context)
+void reset_queue_init(struct reset_queue *queue)
 {
-    queue->run = run;
-    queue->context = context;
     pthread_mutex_init(&queue->lock, NULL);
     pthread_cond_init(&queue->changed, NULL);
     list_init(&queue->requests);

@@ -1,9 +1,8 @@
-/* Holds every request for a reset for a random time. Work that began right after the response would
- * compete with it for a core, and so show whether the account exists. */
+/* Holds the response to every request for a reset for a time that does not depend on the account.
+ * That hides the work and the commit of a request that is mailed. */
 #ifndef RAFTOGRAM_SERVICES_MAIL_RESET_QUEUE_H
 #define RAFTOGRAM_SERVICES_MAIL_RESET_QUEUE_H
 
-#include "base/buf.h"
 #include "base/list.h"
 #include "base/tally.h"
 
@@ -12,11 +11,14 @@
 #define RESET_QUEUE_MAX 16384
 #define RESET_QUEUE_SHARE_MAX 256 /* of one owner */
 
-typedef void (*reset_fn)(void *context, struct bytes login, uint32_t owner);
+struct reset_hold {
+    struct list link;
+    uint64_t due_ns;
+    uint32_t owner;
+    void (*release)(struct reset_hold *hold);
+};
 
 struct reset_queue {
-    reset_fn run;
-    void *context;
     pthread_t thread;     /* starts with the first request */
     pthread_mutex_t lock; /* guards the rest */
     pthread_cond_t changed;
@@ -27,11 +29,11 @@ struct reset_queue {
     bool is_stopping;
 };
 
-/* `queue` is zeroed. Its thread calls `run`, in the order of the requests. */
-void reset_queue_init(struct reset_queue *queue, reset_fn run, void *context);
-/* Copies `login`. Errors: ERR_FULL, ERR_CLOSED, ERR_NOMEM. */
-int reset_queue_push(struct reset_queue *queue, struct bytes login, uint32_t owner);
-/* Runs the waiting requests at once, and takes no more. May be called again. */
+/* `queue` is zeroed. Its thread releases the holds in the order of their arrival. */
+void reset_queue_init(struct reset_queue *queue);
+/* Errors: ERR_FULL, ERR_CLOSED, ERR_NOMEM. */
+int reset_queue_push(struct reset_queue *queue, struct reset_hold *hold);
+/* Releases all holds at once, and takes no more. May be called again. */
 void reset_queue_stop(struct reset_queue *queue);
 void reset_queue_finish(struct reset_queue *queue);
 

@@ -44,7 +44,7 @@ static int start(struct dispatch *dispatch, void *context)
     pthread_cond_init(&state->outbox_changed, NULL);
     list_init(&state->awaited);
     pthread_cond_init(&state->awaited_changed, NULL);
-    reset_queue_init(&state->requested, mail_consider_reset, state);
+    reset_queue_init(&state->requested);
     state->metrics = (struct metric_source){.rows = metric_rows,
                                             .row_count = RECORD_COUNT(metric_rows),
                                             .size = sizeof(struct mail_figures),

@@ -48,7 +48,4 @@ static inline struct mail_state *mail_state_of(const struct dispatch *dispatch)
     return dispatch_state_of(dispatch, &mail_service);
 }
 
-/* handlers_reset.c: the reset_fn of `requested`, with the state as its context. */
-void mail_consider_reset(void *context, struct bytes login, uint32_t owner);
-
 #endif

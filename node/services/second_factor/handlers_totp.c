@@ -205,6 +205,7 @@ static void create_recovery_code(char out[RECOVERY_CHARACTERS])
 
 static bool confirm_prepare(struct work *work)
 {
+    work->request.deadline_ns = UINT64_MAX; /* see mail_send_notice() */
     const Raftogram__V1__ConfirmTotpRequest *request = (const void *)work->call->request;
     struct shown *shown = check_session(work) ? keep_shown(work) : NULL;
     if (shown == NULL) {
@@ -224,20 +225,24 @@ static bool confirm_prepare(struct work *work)
     return work_prepare_encoded(work);
 }
 
-static void confirm_respond(struct reader_job *job, struct reader *reader)
+static void confirm_respond(struct work *work)
 {
-    struct work *work = CONTAINER_OF(job, struct work, job);
     Raftogram__V1__ConfirmTotpResponse response = RAFTOGRAM__V1__CONFIRM_TOTP_RESPONSE__INIT;
     struct shown *shown = work->kept;
     char *codes[SECOND_FACTOR_RECOVERY_CODES];
-    (void)reader;
-    factor_send_notice(work, work->call->caller.principal->subject, true);
     for (size_t i = 0; i < SECOND_FACTOR_RECOVERY_CODES; i++) {
         codes[i] = shown->recovery_codes[i];
     }
     response.n_recovery_codes = SECOND_FACTOR_RECOVERY_CODES;
     response.recovery_codes = codes;
     dispatch_finish_work(work, &response.base);
+}
+
+static void confirm_notify(struct reader_job *job, struct reader *reader)
+{
+    struct work *work = CONTAINER_OF(job, struct work, job);
+    (void)reader;
+    factor_send_notice(work, work->call->caller.principal->subject, true, confirm_respond);
 }
 
 static void confirm_applied(struct work *work)
@@ -249,7 +254,7 @@ static void confirm_applied(struct work *work)
                             "entry in the app, and start again");
         dispatch_finish_work(work, NULL);
     } else if (!accounts_refuse_result(work)) {
-        work_post(work, confirm_respond);
+        work_post(work, confirm_notify);
     }
 }
 
@@ -281,6 +286,7 @@ static void remove_verified(struct work *work, struct bytes password)
 /* An admin's own factor needs the password and a code too, or a stolen session could remove it. */
 static bool remove_prepare(struct work *work)
 {
+    work->request.deadline_ns = UINT64_MAX; /* see mail_send_notice() */
     const Raftogram__V1__RemoveTotpRequest *request = (const void *)work->call->request;
     const struct bytes user_id = bytes_of_text(request->user_id);
     if (!accounts_check_enabled(work)) {
@@ -299,21 +305,26 @@ static bool remove_prepare(struct work *work)
     return work_prepare_encoded(work);
 }
 
-static void remove_respond(struct reader_job *job, struct reader *reader)
+static void remove_respond(struct work *work)
+{
+    Raftogram__V1__RemoveTotpResponse response = RAFTOGRAM__V1__REMOVE_TOTP_RESPONSE__INIT;
+    dispatch_finish_work(work, &response.base);
+}
+
+static void remove_notify(struct reader_job *job, struct reader *reader)
 {
     struct work *work = CONTAINER_OF(job, struct work, job);
     const Raftogram__V1__RemoveTotpRequest *request = (const void *)work->call->request;
-    Raftogram__V1__RemoveTotpResponse response = RAFTOGRAM__V1__REMOVE_TOTP_RESPONSE__INIT;
     const char *caller = work->call->caller.principal->subject;
     (void)reader;
-    factor_send_notice(work, request->user_id[0] != '\0' ? request->user_id : caller, false);
-    dispatch_finish_work(work, &response.base);
+    factor_send_notice(work, request->user_id[0] != '\0' ? request->user_id : caller, false,
+                       remove_respond);
 }
 
 static void remove_applied(struct work *work)
 {
     if (!accounts_refuse_result(work)) {
-        work_post(work, remove_respond);
+        work_post(work, remove_notify);
     }
 }
 

@@ -49,10 +49,12 @@ static void write_notice(const struct work *work, bool is_added, struct mail *ma
     mail_add_paragraph(mail, "If you did not expect this, tell an admin at once.");
 }
 
-void factor_send_notice(const struct work *work, const char *user_id, bool is_added)
+void factor_send_notice(struct work *work, const char *user_id, bool is_added,
+                        void (*respond)(struct work *work))
 {
     struct dispatch *dispatch = work->dispatch;
     if (!mail_options_of(dispatch).is_on) {
+        respond(work);
         return;
     }
     struct buf memory = {0};
@@ -67,10 +69,11 @@ void factor_send_notice(const struct work *work, const char *user_id, bool is_ad
     if (mail != NULL) {
         mail->owner = dispatch_owner_of(&work->call->caller);
         write_notice(work, is_added, mail);
-        mail_send_in_background(dispatch, mail);
     } else if (is_due) {
         log_warn("accounts", "a change of a second factor was not mailed",
                  LOG_STR("event", "factor_notice_skipped"), LOG_STR("user", user_id));
     }
     buf_finish(&memory);
+    work->request.result.items = (struct bytes){0}; /* no longer valid on this thread */
+    mail_send_notice(work, mail, respond);
 }

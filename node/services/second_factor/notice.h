@@ -22,7 +22,9 @@ struct factor_notices {
     } slots[FACTOR_NOTICE_SLOTS];
 };
 
-/* Does nothing if mail is off, or the account has no address. May read the store. */
-void factor_send_notice(const struct work *work, const char *user_id, bool is_added);
+/* As mail_send_notice(). Sends nothing if mail is off, or the account has no address. On a reader.
+ */
+void factor_send_notice(struct work *work, const char *user_id, bool is_added,
+                        void (*respond)(struct work *work));
 
 #endif

@@ -2,7 +2,7 @@
 // Long: waits for leases of 10 s.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { Team, bearer } from '../lib/accounts.mjs';
+import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
 import { DAY_MS, setClock } from '../lib/clock.mjs';
 import { until } from '../lib/cluster.mjs';
 import { exchange } from '../lib/http.mjs';
@@ -76,6 +76,29 @@ describe('unsent resets and notices', { ...needsRelay(), concurrency: true }, ()
       assert.equal((await call({}, 'Register', { code, password: PASSWORD })).user.userId, 'ann');
     });
   }
+
+  test('they outlast a kill right after the response, and a short deadline does not avoid a notice', async (t) => {
+    const { relay, team, node, sessions, call } = await open(t, { size: 1 }, ['ann', 'bob', 'cy']);
+    const codeFor = async (id) => {
+      await call(sessions[id], 'SetEmail', { email: at(`${id}2`), password: PASSWORD });
+      return codeIn(await relay.next(at(`${id}2`)), 'confirm');
+    };
+    const [hurried, code] = [await codeFor('cy'), await codeFor('bob')];
+    for (let ms = 1; (await call(sessions.cy, 'WhoAmI')).user.email !== at('cy2'); ms++) {
+      await outcomeOf(call({ 'connect-timeout-ms': ms }, 'ConfirmEmail', { code: hurried }));
+    }
+    await relay.next(at('cy'));
+
+    await relay.rule(DEFER);
+    for (const [method, request] of [['RequestPasswordReset', { login: 'ann' }], ['ConfirmEmail', { code }]]) {
+      await call({}, method, request);
+      await node.process.stop('SIGKILL');
+      await team.cluster.ready(team.cluster.startNode(0));
+    }
+    await relay.rule();
+    assert.match((await relay.next(at('ann'))).subject, /^Reset/);
+    assert.match((await relay.next(at('bob'))).subject, /has changed$/);
+  });
 
   test('a follower keeps its deferred mail, and two addresses that stall do not hold it', async (t) => {
     const { relay, team, node, sessions, call, request, links } = await open(t, { size: 3 }, ['ann', 'slow1', 'slow2']);

@@ -11,7 +11,7 @@ import { HTTP_SECTION } from './mailing.mjs';
 
 const SHARE = 128;
 const INVITES_MAX = 1000;
-const DELAY_MS_MIN = 50;
+const HOLD_MS = 100;
 const SAMPLES = 32;
 const at = (name) => `${name}@example.com`;
 const times = (count, make) => Array.from({ length: count }, (_, i) => make(i));
@@ -44,7 +44,9 @@ describe('requests for resets', needsRelay(), () => {
     const others = times(SHARE / 2, (i) => `other${i}`);
     for (const userId of ['ann', ...others]) await enter(userId);
     await relay.rule({ at: 'RCPT' });
-    for (const userId of [...others, ...others]) await request(userId);
+    await Promise.all(others.map(request));
+    await Promise.all(others.slice(1).map(request));
+    await request(others[0]); // alone, since a link counts twice while it is handed to the queue
     await until('a full share', async () => await metric('queued') === SHARE);
     for (let count = 0; count < 3; count++) await request('ann');
     await until('the drops', async () => await metric('dropped_total') === 3);
@@ -56,28 +58,26 @@ describe('requests for resets', needsRelay(), () => {
   });
 
   // Each sample is an account's request that is mailed. The order alternates, so that no kind always follows the other.
-  test('a request that is mailed takes about as long as one for nobody, and its work comes later', async (t) => {
+  test('a request that is mailed takes about as long as one for nobody, and its link is stored by then', async (t) => {
     const elapsed = async (login) => {
       const before = performance.now();
       await request(login);
       return performance.now() - before;
     };
-    const [known, unknown, delays] = [[], [], []];
+    const links = async (userId) => (await team.call(team.root, 'ListTokens', { userId })).tokens.filter(({ usesLeft }) => usesLeft > 0).length;
+    const [known, unknown] = [[], []];
     for (let i = 0; i < SAMPLES; i++) {
       const mailCount = relay.mails.length;
-      await request('nobody');
       if (i % 2 === 0) unknown.push(await elapsed(`nobody${i}`));
-      const requested = performance.now();
       known.push(await elapsed(`other${i}`));
-      await until('the mail', () => relay.mails.length > mailCount, { every: 2 });
-      delays.push(performance.now() - requested);
-      await request('nobody');
+      assert.equal(await links(`other${i}`), 3);
+      await until('the mail', () => relay.mails.length > mailCount);
       if (i % 2 === 1) unknown.push(await elapsed(`nobody${i}`));
     }
     const median = (values) => values.sort((a, b) => a - b)[values.length / 2];
     t.diagnostic(`medians: ${median(known).toFixed(2)} ms if it is mailed, and ${median(unknown).toFixed(2)} ms if not`);
     assert.ok(median(known) < 3 * median(unknown) + 5);
-    assert.ok(Math.min(...delays) >= DELAY_MS_MIN, `the mails came after ${delays.map(Math.round)} ms`);
+    assert.ok(Math.min(...known, ...unknown) >= HOLD_MS);
   });
 
   test("an address that stalls holds up nobody else's reset, and links that end meanwhile are not sent", async () => {

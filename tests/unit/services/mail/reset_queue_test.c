@@ -10,20 +10,28 @@
 #include <cmocka.h>
 #include <semaphore.h>
 
-#define LOGIN bytes_of_text("ann")
-
 static struct reset_queue queue;
 static sem_t has_begun;
 static sem_t may_go_on;
 static size_t run_count;
 
 /* Holds the thread in the first request. */
-static void run(void *context, struct bytes login, uint32_t owner)
+static void run(struct reset_hold *hold)
 {
     if (run_count++ == 0) {
         sem_post(&has_begun);
         sem_wait(&may_go_on);
     }
+}
+
+static int push(uint32_t owner)
+{
+    static struct reset_hold holds[RESET_QUEUE_MAX + 2];
+    static size_t count;
+    holds[count] = (struct reset_hold){.owner = owner, .release = run};
+    const int rc = reset_queue_push(&queue, &holds[count]);
+    count += rc == 0;
+    return rc;
 }
 
 static uint32_t owner_of(uint32_t number)
@@ -34,10 +42,10 @@ static uint32_t owner_of(uint32_t number)
 static size_t fill(uint32_t owner)
 {
     size_t count = 0;
-    while (reset_queue_push(&queue, LOGIN, owner) == 0) {
+    while (push(owner) == 0) {
         count++;
     }
-    assert_int_equal(reset_queue_push(&queue, LOGIN, owner), ERR_FULL);
+    assert_int_equal(push(owner), ERR_FULL);
     return count;
 }
 
@@ -45,8 +53,8 @@ static void test_owners_have_shares_and_a_stop_loses_nothing(void **state)
 {
     sem_init(&has_begun, 0, 0);
     sem_init(&may_go_on, 0, 0);
-    reset_queue_init(&queue, run, NULL);
-    assert_int_equal(reset_queue_push(&queue, LOGIN, owner_of(1)), 0);
+    reset_queue_init(&queue);
+    assert_int_equal(push(owner_of(1)), 0);
     sem_wait(&has_begun);
     assert_int_equal(fill(owner_of(1)), RESET_QUEUE_SHARE_MAX);
     assert_int_equal(fill(owner_of(2)), RESET_QUEUE_SHARE_MAX);
@@ -56,7 +64,7 @@ static void test_owners_have_shares_and_a_stop_loses_nothing(void **state)
     reset_queue_stop(&queue);
     reset_queue_stop(&queue);
     assert_int_equal(run_count, 1 + count);
-    assert_int_equal(reset_queue_push(&queue, LOGIN, owner_of(1)), ERR_CLOSED);
+    assert_int_equal(push(owner_of(1)), ERR_CLOSED);
     reset_queue_finish(&queue);
 }
 
