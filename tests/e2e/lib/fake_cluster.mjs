@@ -1,16 +1,20 @@
-// A cluster for tests of the page, in this process and without Raft: nodes that serve web/ and speak
+// A cluster for tests of the page, in this process and without Raft: nodes that serve the build's web UI and speak
 // the WebSocket protocol over one common memory. What a real cluster shows only with luck (a
 // refused send, a lost answer, a node without a quorum) is a field here. It stands in for the
 // daemon in tests of the page only; chat.test.mjs has the real one.
-import { readFile } from 'node:fs/promises';
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { dirname, extname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { WebSocketServer } from 'ws';
+import { BUNDLE } from './bundle.mjs';
 
 const WEB = resolve(dirname(fileURLToPath(import.meta.url)), '../../../web');
 const TYPES = { '.html': 'text/html; charset=utf-8', '.js': 'text/javascript', '.css': 'text/css', '.svg': 'image/svg+xml' };
 const HEARTBEAT_MS = 2000;
+const [, INLINE_SCRIPT] = /<script>(.*?)<\/script>/s.exec(readFileSync(join(BUNDLE, 'index.html'), 'utf8'));
+const INLINE_HASH = createHash('sha256').update(INLINE_SCRIPT).digest('base64');
 
 export class FakeCluster {
   static async start({ size = 3 } = {}) {
@@ -100,16 +104,16 @@ class FakeNode {
     await new Promise((done) => { this.server.close(done); });
   }
 
-  async serve(request, response) {
+  serve(request, response) {
     const path = new URL(request.url, 'http://x').pathname;
     const file = path === '/' ? 'index.html' : path.slice(1);
     const sources = this.cluster.nodes.map((node) => `ws://${node.http}`).join(' ');
     try {
-      const body = await readFile(join(WEB, file));
+      const body = readFileSync(join(existsSync(join(BUNDLE, file)) ? BUNDLE : WEB, file));
       response.writeHead(200, {
         'content-type': TYPES[extname(file)] ?? 'application/octet-stream',
         'cache-control': 'max-age=600', // revalidating each module takes most of a reload's CPU time
-        'content-security-policy': `default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; media-src blob:; connect-src 'self' ${sources}; base-uri 'none'; form-action 'self'; frame-ancestors 'none'`,
+        'content-security-policy': `default-src 'none'; script-src 'self' 'sha256-${INLINE_HASH}'; style-src 'self'; img-src 'self' blob:; media-src blob:; connect-src 'self' ${sources}; base-uri 'none'; form-action 'self'; frame-ancestors 'none'`,
         'x-content-type-options': 'nosniff',
       }).end(body);
     } catch {
