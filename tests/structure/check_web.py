@@ -5,6 +5,7 @@
 
 A script names only files that exist, in its own folder or a lower layer. The service worker keeps every folder, and no
 folder is named like a route of the HTTP frontend. Types in JSDoc comments are not loaded, and may come from any layer.
+No selector makes the browser restyle whole subtrees for each :has().
 Prints each breach and exits 1 if there is one. Begins with a test of itself.
 """
 
@@ -35,6 +36,9 @@ COMMENT = re.compile(r"/\*\*.*?\*/", re.DOTALL)
 NAMED_FILE = re.compile(r"""['"](\.\.?/[\w./-]+\.(?:js|css|json))['"]""")  # as the service worker finds them
 KEPT_FOLDERS = re.compile(r"FOLDERS = '(.*)'")
 ROUTE = re.compile(r'(?:\.path =|#define \w+_PATH) "/([^/"]+)')
+# Chromium keeps one invalidation set for all uses of :has(). If what follows one has no class, ID, attribute or tag,
+# each change below any element that a :has() applies to restyles all its descendants.
+ANYTHING_AFTER_HAS = re.compile(r":has\((?:[^()]|\([^()]*\))*\)[^\s,{]* (?:[>+~] )?(?:\*|:(?!is\(|where\())")
 
 
 def import_breaches(path: str, files: dict[str, str]) -> list[str]:
@@ -61,6 +65,9 @@ def breaches(files: dict[str, str], routes: set[str]) -> list[str]:
     for path in sorted(files):
         if path.endswith(".js") and not path.startswith("vendor/"):
             found += import_breaches(path, files)
+        elif path.endswith(".css"):
+            found += [f"{path}: name a class or a tag at the end of '{selector}'"
+                      for selector in ANYTHING_AFTER_HAS.findall(files[path])]
     return found
 
 
@@ -69,7 +76,7 @@ def self_test() -> None:
         "service_worker.js": "const FOLDERS = 'files|lib|people';",
         "app.js": "import './people/a.js';",
         "files/a.js": "import('../lib/a.js'); new URL('./a.css', import.meta.url);",
-        "files/a.css": "",
+        "files/a.css": ".a:has(> b :focus) > :is(.c, d) {}",
         "lib/a.js": "/** @type {import('../people/a.js').A} */",
         "people/a.js": "",
     }
@@ -79,6 +86,7 @@ def self_test() -> None:
         ({"people/a.js": "import('../files/a.js');"}, "files is not in a lower layer"),
         ({"people/a.js": "import '../app.js';"}, "app.js is not in a lower layer"),
         ({"files/a.js": "new URL('./files/a.css', import.meta.url);"}, "does not exist"),
+        ({"files/a.css": ".a:has(b) > :not(.c) {}"}, "name a class or a tag"),
         ({"hooks/a.js": ""}, "named like a route"),
         ({"new/a.js": ""}, "has no layer"),
         ({"search/a.js": ""}, "not in FOLDERS"),
@@ -94,7 +102,7 @@ def main(arguments: list[str]) -> int:
     self_test()
     root = pathlib.Path(arguments[0])
     web = root / "web"
-    files = {path.relative_to(web).as_posix(): path.read_text("utf-8") if path.suffix == ".js" else ""
+    files = {path.relative_to(web).as_posix(): path.read_text("utf-8") if path.suffix in {".js", ".css"} else ""
              for path in web.rglob("*") if path.is_file()}
     routes = {route for path in (root / "frontends/http").rglob("*.[ch]")
               for route in ROUTE.findall(path.read_text("utf-8"))}
