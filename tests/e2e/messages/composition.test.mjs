@@ -23,8 +23,9 @@ const compose = (page, id, order) => page.evaluate(({ id, order }) => {
     markedEnter: () => key('Enter', { keyCode: 229 }),
     bareEnter: () => key('Enter', { keyCode: 13 }),
   };
-  // All are made first: their times are those of one key, however long the page takes for each.
-  order.map((name) => make[name]()).forEach((event) => field.dispatchEvent(event));
+  // Their times are those of one key, however long the page takes for each.
+  const timeStamp = { value: performance.now() };
+  for (const name of order) field.dispatchEvent(Object.defineProperty(make[name](), 'timeStamp', timeStamp));
 }, { id, order });
 
 const ORDERS = {
