@@ -14,7 +14,9 @@ RUN_PACKAGES=(curl)
 # They only make the build of the tests faster.
 BUILD_PACKAGES=(ccache lld)
 # What the quick tests need. The long ones also get TEST_PACKAGES.
-QUICK_PACKAGES=(python3 python3-venv ca-certificates tzdata git chromium jq util-linux mount openssl)
+QUICK_PACKAGES=(
+    python3 python3-venv ca-certificates tzdata git chromium chromium-headless-shell jq util-linux mount openssl
+)
 COMPAT_PACKAGES=(libjwt-dev) # for the release 71b341c
 TEST_PACKAGES=(
     "${BUILD_PACKAGES[@]}" "${COMPAT_PACKAGES[@]}"

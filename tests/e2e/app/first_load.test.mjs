@@ -12,7 +12,7 @@ import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { ROOT, until } from '../../integration/lib/cluster.mjs';
-import { assertNoComplaints, launch, visit, WITHOUT_WORKER } from '../lib/browser.mjs';
+import { assertNoComplaints, launchFull, visit, WITHOUT_WORKER } from '../lib/browser.mjs';
 import { BUNDLE, bundledFiles } from '../lib/bundle.mjs';
 import { Shipped } from '../lib/shipped.mjs';
 
@@ -24,7 +24,7 @@ const NEW = 'static-0123456789abcdef';
 let browser;
 let cluster;
 
-before(async () => { [browser, cluster] = await Promise.all([launch(), Shipped.start({ size: 1 })]); });
+before(async () => { [browser, cluster] = await Promise.all([launchFull(), Shipped.start({ size: 1 })]); });
 after(async () => {
   await browser?.close();
   await cluster?.destroy();

@@ -1,14 +1,14 @@
 // The page behind a proxy that serves it under a path prefix.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assertNoComplaints, launch, say, visit } from '../lib/browser.mjs';
+import { assertNoComplaints, launchFull, say, visit } from '../lib/browser.mjs';
 import { waitForText } from '../lib/people.mjs';
 import { startProxy } from '../lib/prefix_proxy.mjs';
 import { Shipped } from '../lib/shipped.mjs';
 
 test('the page loads and chats under a path prefix', { timeout: 120000 }, async (t) => {
   const cluster = await Shipped.start({ size: 1 });
-  const browser = await launch();
+  const browser = await launchFull();
   t.after(async () => {
     await browser.close();
     await cluster.destroy();

@@ -6,12 +6,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { RECIPES, startBehind } from '../../integration/lib/recipes.mjs';
-import { assertNoComplaints, launch, say, visit } from '../lib/browser.mjs';
+import { assertNoComplaints, launchFull, say, visit } from '../lib/browser.mjs';
 import { waitForText } from '../lib/people.mjs';
 
 let browser;
 before(async () => {
-  browser = await launch('--host-resolver-rules=MAP * 127.0.0.1', '--no-proxy-server', '--ignore-certificate-errors');
+  browser = await launchFull('--host-resolver-rules=MAP * 127.0.0.1', '--no-proxy-server', '--ignore-certificate-errors');
 });
 after(() => browser?.close());
 

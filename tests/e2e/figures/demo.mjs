@@ -7,7 +7,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { launch } from '../lib/browser.mjs';
+import { launchFull } from '../lib/browser.mjs';
 import { Demo } from '../lib/demo.mjs';
 import { perform } from '../lib/steps.mjs';
 
@@ -43,7 +43,7 @@ async function shoot(screen, size, name) {
 }
 
 mkdirSync(folder, { recursive: true });
-const [browser, demo] = await Promise.all([launch(), Demo.start()]);
+const [browser, demo] = await Promise.all([launchFull(), Demo.start()]);
 try {
   for (const [index, screen] of (screens.length > 0 ? screens : ['#general']).entries()) {
     for (const size of values.sizes.split(',')) await shoot(screen, size, index + 1);

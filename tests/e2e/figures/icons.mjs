@@ -2,7 +2,7 @@
 //   node tests/e2e/figures/icons.mjs
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { launch } from '../lib/browser.mjs';
+import { launchFull } from '../lib/browser.mjs';
 
 const WEB = new URL('../../../web/', import.meta.url);
 const logo = readFileSync(new URL('favicon.svg', WEB), 'utf8');
@@ -13,7 +13,7 @@ const badge = `<svg viewBox="0 0 32 32"><mask id="holes">${holes}</mask><rect wi
 // The system cuts these to its own shape. Only the circle of 80% of the width is sure to stay.
 const filled = `<svg viewBox="-9 -8.5 50 50"><rect x="-9" y="-9" width="52" height="52" fill="#eef0ff"/>${shapes}</svg>`;
 
-const browser = await launch();
+const browser = await launchFull();
 const page = await browser.newPage();
 for (const [name, size, svg] of [['icon-192', 192, logo], ['icon-512', 512, logo], ['icon-maskable', 512, filled], ['icon-apple', 180, filled], ['badge', 96, badge]]) {
   await page.setViewportSize({ width: size, height: size });

@@ -6,7 +6,7 @@
 import { mkdirSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { launch } from '../lib/browser.mjs';
+import { launchFull } from '../lib/browser.mjs';
 import { Demo, PHONE } from '../lib/demo.mjs';
 import { perform } from '../lib/steps.mjs';
 
@@ -80,7 +80,7 @@ if (unknown.length > 0) {
   process.exit(2);
 }
 
-const [browser, demo] = await Promise.all([launch(), Demo.start()]);
+const [browser, demo] = await Promise.all([launchFull(), Demo.start()]);
 try {
   for (const picture of PICTURES) if (names.length === 0 || names.includes(picture.name)) await take(picture);
 } finally {

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { delay, until } from '../../integration/lib/cluster.mjs';
-import { launch, textOfFrame } from '../lib/browser.mjs';
+import { launchFull, textOfFrame } from '../lib/browser.mjs';
 import { Demo, PHONE } from '../lib/demo.mjs';
 import { makePhotos } from '../lib/photos.mjs';
 import { SlowLink } from '../lib/slow_link.mjs';
@@ -35,7 +35,7 @@ function ownThreads() {
   return [...own].slice(1).flatMap((pid) => unlessEnded(() => readdirSync(`/proc/${pid}/task`)).map((id) => `${pid}/task/${id}`));
 }
 
-const [browser, demo] = await Promise.all([launch(), Demo.start()]);
+const [browser, demo] = await Promise.all([launchFull(), Demo.start()]);
 const link = await SlowLink.start(demo.cluster.nodes[0].http);
 const total = () => link.bytes.up + link.bytes.down;
 const frames = [];

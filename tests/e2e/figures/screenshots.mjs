@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { WebSocket } from 'ws';
 import { connect } from '../../../web/raftogram.js';
 import { Cluster } from '../../integration/lib/cluster.mjs';
-import { launch, say, visit } from '../lib/browser.mjs';
+import { launchFull, say, visit } from '../lib/browser.mjs';
 import { DIALOGS, fillScene, openedAs } from '../lib/scene.mjs';
 
 const SIZES = process.argv[3] ? [process.argv[3].split('x').map(Number)] : [[1280, 800], [390, 844], [320, 640]];
@@ -16,7 +16,7 @@ mkdirSync(folder, { recursive: true });
 
 const cluster = await Cluster.start();
 const client = connect(cluster.nodes.map((node) => `http://${node.http}`), { WebSocket });
-const browser = await launch();
+const browser = await launchFull();
 const [node] = cluster.nodes;
 
 const shots = new Map(); // "size-theme" -> [{name, image}]

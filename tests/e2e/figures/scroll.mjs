@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { WebSocket } from 'ws';
 import { connect } from '../../../web/raftogram.js';
 import { Cluster } from '../../integration/lib/cluster.mjs';
-import { launch, visit } from '../lib/browser.mjs';
+import { launchFull, visit } from '../lib/browser.mjs';
 
 const channels = Number(process.argv[2] ?? 5000);
 const messages = Number(process.argv[3] ?? 100000);
@@ -20,7 +20,7 @@ const WORDS = 'the log says that a majority has it on disk before anybody reads 
 
 const cluster = await Cluster.start();
 const client = connect(cluster.nodes.map((node) => `http://${node.http}`), { WebSocket });
-const browser = await launch();
+const browser = await launchFull();
 const tracePath = join(tmpdir(), `raftogram-trace-${process.pid}.json`);
 
 async function fill() {

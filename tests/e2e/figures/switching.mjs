@@ -3,7 +3,7 @@
 //
 //   node tests/e2e/figures/switching.mjs ROUNDS FEW MANY
 import { until } from '../../integration/lib/cluster.mjs';
-import { WITHOUT_WORKER, assertNoComplaints, launch } from '../lib/browser.mjs';
+import { WITHOUT_WORKER, assertNoComplaints, launchFull } from '../lib/browser.mjs';
 import { LAPTOP, settled } from '../lib/demo.mjs';
 import { SETUP_CODE, Team } from '../lib/team.mjs';
 
@@ -103,7 +103,7 @@ async function sendNews(round) {
   }
 }
 
-const [browser, team] = await Promise.all([launch(), Team.start(1)]);
+const [browser, team] = await Promise.all([launchFull(), Team.start(1)]);
 let admin;
 try {
   admin = await team.register(SETUP_CODE, 'admin');

@@ -1,14 +1,18 @@
 // Debian's Chromium, driven by playwright-core.
 import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { inflateSync } from 'node:zlib';
-import { chromium } from 'playwright-core';
+
+// An import would first scan 3 MB of CommonJS for its exports, which doubles the CPU time of loading it.
+const { chromium } = createRequire(import.meta.url)('playwright-core');
 
 const SHOTS = process.env.RAFTOGRAM_SCREENSHOTS ??
   resolve(dirname(fileURLToPath(import.meta.url)), '../../../build/screenshots');
 
+const RUN_CHROMIUM = fileURLToPath(new URL('run_chromium.py', import.meta.url));
 const PATIENCE_MS = Number(process.env.RAFTOGRAM_PATIENCE_MS ?? 60000); // for whatever a test awaits: the machine may be busy
 
 // Chromium reads only the last --disable-features, so this repeats what Playwright relies on.
@@ -30,9 +34,21 @@ function stayAtDesk() {
   setInterval(() => window.isDeskEmpty || window.dispatchEvent(new Event('wheel')), 10000);
 }
 
-export async function launch(...more) {
+// The headless shell denies notifications from the start, so the web UI would never offer them.
+function leaveNotificationsUndecided() {
+  if (window.isSecureContext) Object.defineProperty(Notification, 'permission', { value: 'default' });
+}
+
+// Chromium's engine without the browser's own UI and services, which take a fifth of a test's CPU time.
+export const launch = (...more) => start('/usr/bin/chromium-headless-shell', [stayAtDesk, leaveNotificationsUndecided], more);
+
+// For measurements, pictures, and what the headless shell lacks: real notifications, tab icons, installation.
+export const launchFull = (...more) => start('/usr/bin/chromium', [stayAtDesk], more);
+
+async function start(program, initScripts, more) {
   const browser = await chromium.launch({
-    executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
+    executablePath: RUN_CHROMIUM,
+    env: { CHROMIUM: program, ...process.env },
     args: ['--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking',
       '--disable-component-update', '--disable-sync', '--disable-dev-shm-usage', '--disable-software-rasterizer',
       '--in-process-gpu', '--enable-features=CDPScreenshotNewSurface,NetworkServiceInProcess2',
@@ -41,7 +57,7 @@ export async function launch(...more) {
   const newContext = browser.newContext.bind(browser);
   browser.newContext = async (options) => {
     const context = await newContext(options);
-    await context.addInitScript(stayAtDesk);
+    for (const script of initScripts) await context.addInitScript(script);
     return context;
   };
   return browser;

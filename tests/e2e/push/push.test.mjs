@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
 import { PushService } from '../../integration/lib/push_service.mjs';
 import { findings } from '../lib/axe.mjs';
-import { assertNoComplaints, launch, visit, WITHOUT_WORKER } from '../lib/browser.mjs';
+import { assertNoComplaints, launchFull, visit, WITHOUT_WORKER } from '../lib/browser.mjs';
 import { fromAccountMenu } from '../lib/sidebar.mjs';
 import { PASSWORD, SETUP_CODE, Team, join } from '../lib/team.mjs';
 
@@ -121,7 +121,7 @@ const tap = (tag) => worker.evaluate(async (wanted) => {
 }, tag);
 
 before(async () => {
-  [browser, service] = await Promise.all([launch(), PushService.start()]);
+  [browser, service] = await Promise.all([launchFull(), PushService.start()]);
   team = await Team.start(1, { extra: `push: ${JSON.stringify(service.settings())}` });
   bob = await team.register(SETUP_CODE, 'bob', 'Bob');
   const { code } = await bob.call('CreateInvite', { roles: ['member'] }, RETRY);
