@@ -60,6 +60,9 @@ import { restore, session, store, tab } from './store/state.js';
 import { startActions } from './shell/action_kinds.js';
 import { startAlerts } from './shell/alerts.js';
 import { startInvitation } from './shell/notice_invitation.js';
+import { startHeldCalls } from './shell/held_notices.js';
+import { listProvisional, openProvisional, startProvisional } from './shell/provisional_directs.js';
+import { actions } from './store/actions.js';
 
 export { memory, restore, store };
 
@@ -80,7 +83,7 @@ const health = new ClusterHealth({ client, mayAsk: () => tab.isIdentified && log
 directory.start(client);
 organization.start(client);
 startAttachments(client);
-const accounts = new AccountControls({ client, login, unsentCount: () => outbox.unsentCount, onProfileChange: () => people.renamed() });
+const accounts = new AccountControls({ client, login, unsentCount: () => outbox.unsentCount + actions.deferredCount, onProfileChange: () => people.renamed() });
 const admin = new AdminControls({
   client, login, health, goTo, showCluster: () => panel.open(), isMemberOf: (channelId) => channels.isListed(channelId),
 });
@@ -135,6 +138,7 @@ const outbox = new Outbox({
   isShown: (channelId, sequence) => timeline.channelId === channelId && sequence <= timeline.latest,
   onChange: () => outboxChanged(),
   address: addressMessage,
+  open: (channelId) => openProvisional(parts, channelId),
   onStored: (channelId) => channels.recount(channelId),
   onMoved: moved,
   onRefused: (entry, error) => {
@@ -388,6 +392,7 @@ function personChanged() {
 }
 
 function outboxChanged() {
+  listProvisional(parts);
   outboxView.render();
   showBanner(parts);
   composer.isFull = outbox.isFull;
@@ -435,9 +440,9 @@ document.addEventListener('click', (event) => {
 /** @typedef {typeof parts} Parts */
 const parts = {
   client, login, health, panel, person, people, channels, conversations, attention, sidebar, timeline, composer, outbox, outboxView, search, goTo, openSearchBox,
-  noticeSettings,
+  noticeSettings, details, departures,
 };
-for (const start of [startActions, startAlerts, startInvitation]) start(parts);
+for (const start of [startActions, startHeldCalls, startProvisional, startAlerts, startInvitation]) start(parts);
 for (const start of [startNavigation, startOpenChannel, startTitle, startClusterBanner, startNotifying, startKeys, startThemeSwitch, startFileCache]) start(parts);
 afterChange(() => tab.connection.shown, () => outboxView.render());
 timeline.addEventListener('messages', ({ detail }) => { if (detail.some(({ isImported }) => isImported)) channels.suspectImport(); });

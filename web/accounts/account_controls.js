@@ -7,6 +7,8 @@ import { CALL_OPTIONS } from '../lib/forms.js';
 import { mail } from '../mail/mail.js';
 import { onDemand } from '../lib/on_demand.js';
 import { tabNotes } from './session.js';
+import { session } from '../store/state.js';
+import { loadSettings } from '../notifications/hours.js';
 
 const withAccountDialog = onDemand(() => import('./account_dialog.js'), { sheet: new URL('../lib/dialogs.css', import.meta.url) });
 
@@ -50,6 +52,7 @@ export class AccountControls {
       this.#login.demandSecondFactor();
     } else {
       directory.learn([response.user]);
+      if (!session.notifications) loadSettings(this.#client, CALL_OPTIONS).catch(() => {}); // for their form, without a connection
       this.#prompt.show(response.user);
       if (this.#typedAddress) this.showOwn(undefined, true, this.#typedAddress);
       this.#typedAddress = '';

@@ -6,7 +6,7 @@ import { make } from '../lib/dom.js';
 import { loadSession, tabNotes } from './session.js';
 import { emailSection } from '../mail/email_forms.js';
 import { ownFactorSection } from '../second_factor/factor_sections.js';
-import { CALL_OPTIONS, button, field, form, input, passwordField, usernameHint } from '../lib/forms.js';
+import { button, field, form, input, passwordField, usernameHint } from '../lib/forms.js';
 import { mail } from '../mail/mail.js';
 import { avatar, nameElement } from '../people/names.js';
 import { pictureEditor } from './picture_editor.js';
@@ -14,6 +14,8 @@ import { notificationsTab } from '../notifications/settings_tab.js';
 import { statusSection } from './status_form.js';
 import { openTabbedDialog, section } from '../lib/tabbed_dialog.js';
 import { TokenList, apiTokenSections } from './token_list.js';
+import { actions } from '../store/actions.js';
+import { QUEUED } from '../lib/connection.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /**
@@ -31,15 +33,10 @@ import { TokenList, apiTokenSections } from './token_list.js';
 
 /** @param {Options} options */
 function profileSection(options) {
-  const { client, userId, onProfileChange } = options;
+  const { userId } = options;
   const name = input('profile-name', { name: 'name', autocomplete: 'name', dir: 'auto', placeholder: userId });
-  name.value = directory.account(userId)?.displayName ?? '';
-  const action = async () => {
-    const { user } = await client.call('SetProfile', { displayName: name.value.trim() }, CALL_OPTIONS);
-    directory.learn([user]);
-    onProfileChange();
-    return 'Saved.';
-  };
+  name.value = actions.get('name', '')?.args.displayName ?? directory.account(userId)?.displayName ?? '';
+  const action = async () => (await actions.submit('name', '', { displayName: name.value.trim() }) ? 'Saved.' : QUEUED);
   return make('section', { class: 'part' }, pictureEditor(options),
     form({ id: 'profile-form', submit: 'Save name', action, look: '' }, field('Display name', name, `others mention you as @${userId}`)));
 }

@@ -5,10 +5,11 @@ import { make, setText } from '../lib/dom.js';
 import { button, field, form, input, passwordField } from '../lib/forms.js';
 import { forgetInvite, pendingConfirmation } from './invite_link.js';
 import { mail } from '../mail/mail.js';
-import { loadSheet } from '../lib/on_demand.js';
+import { loadSheet, withNote } from '../lib/on_demand.js';
 import { isSharedComputer, setSharedComputer } from '../offline/lease.js';
 import { organization } from '../organization/organization.js';
 import { loadSession, tabNotes } from './session.js';
+import { imported } from '../lib/download.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('./invite_link.js').Invite} Invite */
@@ -42,7 +43,7 @@ const SESSION_ENDS = {
 const alert = (text) => (text ? make('p', { class: 'form-error', role: 'alert' }, text) : null);
 
 const NOT_LOADED = 'The form could not be loaded. Reload the page.';
-const loadSteps = () => import('./login_steps.js').catch(() => null);
+const loadSteps = () => withNote(imported(() => import('./login_steps.js'))).catch(() => null);
 
 const LOGIN_BYTES_MAX = 254; // of an address
 const TOKEN_BYTES_MAX = 16384;
@@ -243,7 +244,7 @@ export class LoginScreen {
    */
   async #showInvite({ client, currentUserId }, invite) {
     const { userId } = invite;
-    const module = await import('./sign_up.js').catch(() => null);
+    const module = await withNote(imported(() => import('./sign_up.js'))).catch(() => null);
     const dismiss = () => {
       forgetInvite();
       this.close();

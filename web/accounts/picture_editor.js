@@ -1,10 +1,12 @@
 // Chooses the user's picture. It is cropped and scaled here, so neither the original nor its metadata is uploaded.
 import { directory } from '../people/directory.js';
 import { make, setText } from '../lib/dom.js';
-import { CALL_OPTIONS, button, describe, field } from '../lib/forms.js';
+import { button, describe, field } from '../lib/forms.js';
 import { avatar } from '../people/names.js';
 import { askAndDo } from '../lib/question.js';
 import { MIDDLE, drawSquare, loadImage, sideOf } from '../people/square.js';
+import { actions } from '../store/actions.js';
+import { QUEUED } from '../lib/connection.js';
 
 /** @typedef {import('../people/square.js').Crop} Crop */
 
@@ -89,16 +91,16 @@ async function edit(file, save) {
 }
 
 /**
- * @param {{client: import('../raftogram.js').Client, userId: string, onProfileChange: () => void}} options
+ * @param {{userId: string}} options
  * @returns {HTMLElement}
  */
-export function pictureEditor({ client, userId, onProfileChange }) {
+export function pictureEditor({ userId }) {
+  const queued = make('div', { class: 'part-note', 'aria-live': 'polite' }, actions.get('picture', '') ? QUEUED : null);
   const problem = make('p', { class: 'form-error', role: 'alert', hidden: '' });
   const chooser = make('input', { id: 'picture-file', type: 'file', accept: 'image/*', hidden: '' });
   /** @param {string} image */
   const save = async (image) => {
-    directory.learn([(await client.call('SetAvatar', { image }, CALL_OPTIONS)).user]);
-    onProfileChange();
+    setText(queued, await actions.submit('picture', '', { image }) ? '' : QUEUED);
     remove.hidden = image === '';
   };
   /** @param {() => Promise<void>} change */
@@ -120,5 +122,5 @@ export function pictureEditor({ client, userId, onProfileChange }) {
     chooser.value = ''; // the same file can be chosen again
     if (file) attempt(() => edit(file, save));
   });
-  return make('div', {}, make('div', { class: 'picture-row' }, avatar(userId), chooser, choose, remove), problem);
+  return make('div', {}, make('div', { class: 'picture-row' }, avatar(userId), chooser, choose, remove), queued, problem);
 }

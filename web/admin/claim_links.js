@@ -7,6 +7,7 @@ import { inviteLink } from '../accounts/invite_link.js';
 import { linkTable } from './link_table.js';
 import { peoplePage } from '../people/people_search.js';
 import { DAY_MS } from '../lib/times.js';
+import { held } from '../lib/held_calls.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').User & {link: string}} Row */
@@ -23,7 +24,7 @@ const TOO_MANY = 'An admin can have 1,000 open invites. Go on when these are use
 async function* createLinks(client, { text, after, ttlMs }) {
   let cursor = after;
   do {
-    const { items, next } = await peoplePage(cursor, text, 'UNCLAIMED');
+    const { items, next } = await held('CreateInvite', () => peoplePage(cursor, text, 'UNCLAIMED'));
     const users = items.filter(({ isDisabled }) => !isDisabled);
     while (users.length > 0) {
       const batch = users.splice(0, CALLS_AT_ONCE);

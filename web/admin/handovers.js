@@ -10,6 +10,7 @@ import { askAndDo } from '../lib/question.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { timeText } from '../lib/times.js';
 import { whenConnected } from '../lib/connection.js';
+import { held } from '../lib/held_calls.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Methods['ListHandovers'][1]} Listing */
@@ -101,7 +102,7 @@ export class Handovers {
    * @param {string} name
    */
   async #handOver({ channelId, successorId }, name) {
-    const { members } = await this.#client.call('ListChannelMembers', { channelId, limit: MEMBERS_MAX }, CALL_OPTIONS);
+    const { members } = await held('SetChannelOwner', () => this.#client.call('ListChannelMembers', { channelId, limit: MEMBERS_MAX }, CALL_OPTIONS));
     const userIds = [...new Set([successorId, ...members.map(({ userId }) => userId)])].filter((userId) => userId !== this.#userId).slice(0, MEMBERS_MAX);
     directory.learn((await this.#client.call('GetUsers', { userIds }, CALL_OPTIONS)).users);
     const owner = make('select', { id: 'handover-owner' },

@@ -13,6 +13,7 @@ import { mail } from '../mail/mail.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { DAY_MS, timeText } from '../lib/times.js';
 import { TokenList } from '../accounts/token_list.js';
+import { held } from '../lib/held_calls.js';
 
 /** @typedef {import('./admin_account.js').Admin} Admin */
 
@@ -21,7 +22,7 @@ import { TokenList } from '../accounts/token_list.js';
  * @param {Admin['client']} client
  */
 async function requireGuests(client) {
-  const { user } = await client.call('WhoAmI', {}, CALL_OPTIONS);
+  const { user } = await held('CreateInvite', () => client.call('WhoAmI', {}, CALL_OPTIONS));
   if (user.isGuest === undefined) throw new Error('Guests and invites with channels work once the server is upgraded.');
 }
 

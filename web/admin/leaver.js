@@ -10,6 +10,7 @@ import { nameText } from '../people/names.js';
 import { askAndDo } from '../lib/question.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { TokenList } from '../accounts/token_list.js';
+import { held } from '../lib/held_calls.js';
 
 /** @typedef {import('./admin_account.js').Admin} Admin */
 /** @typedef {import('../raftogram.js').User} User */
@@ -47,8 +48,8 @@ function accessSection({ client, ownUserId }, user, redraw, news) {
  */
 async function leftoversOf(client, userId) {
   try {
-    const [{ hooks }, { botTokens, hasMore }] = await Promise.all([
-      client.call('ListHooks', { creatorId: userId, limit: HOOKS_MAX }, CALL_OPTIONS), client.call('ListHandovers', { userId }, CALL_OPTIONS)]);
+    const [{ hooks }, { botTokens, hasMore }] = await held('EraseUser', () => Promise.all([
+      client.call('ListHooks', { creatorId: userId, limit: HOOKS_MAX }, CALL_OPTIONS), client.call('ListHandovers', { userId }, CALL_OPTIONS)]));
     const bots = [...new Set(botTokens.map(({ botId }) => `@${botId}`))];
     const named = `${bots.slice(0, BOTS_NAMED_MAX).join(', ')}${hasMore || bots.length > BOTS_NAMED_MAX ? ' and others' : ''}`;
     return [

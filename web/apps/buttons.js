@@ -4,6 +4,8 @@ import { make, setText } from '../lib/dom.js';
 import { explain } from '../lib/format.js';
 import { messageKey } from './interactions.js';
 import { nameText } from '../people/names.js';
+import { tab } from '../store/state.js';
+import { WAITING } from '../lib/connection.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
 /** @typedef {import('./interactions.js').Interaction} Interaction */
@@ -21,6 +23,7 @@ const isPending = (interaction) => interaction?.state === 'sending' || interacti
  */
 export function progressOf({ state, botId, error }) {
   if (state === 'failed') return `That did not work: ${explain(error)}.`;
+  if (state === 'sending' && !tab.isConnected) return WAITING;
   if (state === 'silent') return `${nameText(botId)} has not responded yet. It may not be running.`;
   return state === 'answered' ? '' : `Waiting for ${nameText(botId)}…`;
 }

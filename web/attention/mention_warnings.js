@@ -146,12 +146,9 @@ export class MentionWarnings {
   #add(userId, channel) {
     part('composer-text').focus(); // the button goes
     this.#attention.attempt(`${nameText(userId)} was not added`, async () => {
-      const { client, channels } = this.#attention.parts;
-      const changed = await addMembers(client, channel, [userId]);
-      if (!changed) return;
-      channels.add(changed);
+      if (!await addMembers(this.#attention.parts.client, channel, [userId])) return;
       const others = this.#checked.split(',').filter((other) => other && other !== userId);
-      await this.#ask(others, channel);
+      await this.#ask(others, channel).catch(() => this.clear());
     });
   }
 }

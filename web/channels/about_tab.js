@@ -66,7 +66,7 @@ function topicPart(details, { channelId }) {
   const turn = (isEditing) => {
     editor.hidden = !isEditing;
     reader.hidden = isEditing;
-    text.value = details.channel?.topic.replace(/\s+/g, ' ') ?? '';
+    text.value = channels.topicOf(channelId).replace(/\s+/g, ' ');
     text.setCustomValidity('');
     (isEditing ? text : edit).focus();
   };
@@ -90,7 +90,7 @@ function topicPart(details, { channelId }) {
     setText(refusal, refusalOf(channel, 'curating'));
     element.hidden = edit.hidden && !topic;
   };
-  watch(() => details.channel?.topic ?? '', (topic) => {
+  watch(() => channels.topicOf(channelId), (topic) => {
     words.replaceChildren(...lineNodes(topic));
     setText(edit, topic ? 'Edit the topic' : 'Add a topic');
   });

@@ -95,7 +95,7 @@ export class ChannelDialog {
     part('channel-if-private').hidden = !isPrivate;
     this.#id.disabled = isPrivate; // or the form would require it
     if (!isPrivate || this.#picker) return;
-    this.#picker = new PeoplePicker({ hasAccounts: this.#client.hello?.hasAccounts === true, max: ADDED_MAX, present: new Map([[subject, 'You']]) });
+    this.#picker = new PeoplePicker({ max: ADDED_MAX, present: new Map([[subject, 'You']]) });
     part('channel-if-private').append(this.#picker.element);
   }
 
@@ -112,7 +112,7 @@ export class ChannelDialog {
     this.#error.hidden = true;
     let failure = 'It was not created';
     try {
-      const isAgreed = await isNameAgreed(this.#client, isPrivate ? { name } : { name, channelId }, 'Create anyway');
+      const isAgreed = await isNameAgreed(this.#client, isPrivate ? { name } : { name, channelId }, 'Create anyway', 'CreateChannel');
       if (isAgreed && isPrivate) {
         const { channel } = await this.#client.call('CreatePrivateChannel', { name, memberIds, history }, CALL_OPTIONS);
         this.#dialog.close();

@@ -9,6 +9,7 @@ import { countText, scanHistory } from '../messages/history_scan.js';
 import { hookSettings } from './hook_settings.js';
 import { isNameAgreed } from './namesakes.js';
 import { whenConnected } from '../lib/connection.js';
+import { held } from '../lib/held_calls.js';
 
 const CALL_MS = 20000;
 
@@ -193,7 +194,7 @@ export class ChannelSettings {
 
   async #purge() {
     const { channelId, name, firstSequence } = this.#channel;
-    const upToSequence = await this.#lastBefore();
+    const upToSequence = await held('PurgeChannel', () => this.#lastBefore());
     if (upToSequence < Number(firstSequence)) {
       setText(this.#problem, 'No message is as old as that.');
       this.#problem.hidden = false;

@@ -17,6 +17,7 @@ import { authorOf, threads } from '../lib/story.js';
 import { afterChange, batch, computed, derive, follow } from '../store/effects.js';
 import { place, session, slices, tab } from '../store/state.js';
 import { actions } from '../store/actions.js';
+import { isProvisional, provisionalChannel } from '../people/new_directs.js';
 
 const withCounts = onDemand(() => import('./message_counts.js'), { isOptional: true });
 
@@ -77,7 +78,11 @@ export class Channels {
   #memory;
   #confirmed = new Map(); // channelId -> {sweep, isNew, resentMark}, for the listed channels that are not just restored
   #order = [];
-  #deferred = derive(() => new Map(actions.all('listed').filter(({ isDeferred }) => isDeferred).map(({ key, args }) => [key, args.isListed])));
+  #deferred = derive(() => new Map([
+    ...tab.provisionalIds.map((channelId) => [channelId, true]),
+    ...actions.all('listed').filter(({ isDeferred }) => isDeferred).map(({ key, args }) => [key, args.isListed]),
+  ]));
+
   #sorted = computed(() => {
     const byId = new Map(listed);
     for (const [channelId, isListed] of this.deferred) byId.set(channelId, isListed && this.about(channelId));
@@ -199,7 +204,12 @@ export class Channels {
   }
 
   // A channel without its counts, for views that a new message does not concern.
-  about(channelId) { return listed.get(channelId) ?? others.get(channelId); }
+  about(channelId) { return isProvisional(channelId) ? provisionalChannel(channelId) : listed.get(channelId) ?? others.get(channelId); }
+
+  // With the user's deferred change.
+  topicOf(channelId) {
+    return actions.all('topic').findLast(({ args, isDeferred }) => isDeferred && args.channelId === channelId)?.args.topic ?? this.about(channelId)?.topic ?? '';
+  }
 
   // A copy of a channel, with its counts.
   get(channelId) { return this.about(channelId) && Object.assign({}, this.about(channelId), counts.get(channelId)); }
@@ -379,7 +389,7 @@ export class Channels {
   }
 
   select(channelId) {
-    this.#current = channelId;
+    this.#current = isProvisional(channelId) ? '' : channelId;
     this.#lookUp([channelId]);
     this.#watchPreview();
   }

@@ -11,7 +11,8 @@ import { policyText, refusalOf } from '../policy/rules.js';
 import { textBefore } from './read_marks.js';
 import { references } from '../references.js';
 import { follow, watch } from '../store/effects.js';
-import { place, tab } from '../store/state.js';
+import { place } from '../store/state.js';
+import { openDirect } from '../people/new_directs.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 
@@ -42,10 +43,10 @@ export class Conversations {
     this.#login = login;
     this.#channels = channels;
     this.#goTo = goTo;
-    part('new-direct-button').addEventListener('click', () => withDialogs(({ openNewDirect }) => openNewDirect(this.#context(), [])));
+    part('new-direct-button').addEventListener('click', () => this.#askDirect([]));
     watch(() => this.#channelId, () => this.#select(channels.open));
     follow(() => this.#showName());
-    watch(() => channels.open?.topic ?? '', (topic) => {
+    watch(() => channels.topicOf(this.#channelId), (topic) => {
       part('channel-subtitle').replaceChildren(...lineNodes(topic));
       part('channel-subtitle').title = plainText(topic);
     });
@@ -138,23 +139,17 @@ export class Conversations {
   updated(channelId) { if (channelId === this.#channelId) this.#check(); }
 
   /** @param {string[]} userIds */
-  async startDirect(userIds) {
-    const context = this.#context();
-    const known = !tab.isConnected && this.#channels.directWith(userIds);
-    const opened = tab.isConnected && await this.#client.call('OpenDirect', { userIds }, CALL_OPTIONS).catch(() => null);
-    if (known) this.#goTo(known.channelId);
-    else if (opened) context.onDone(opened.channel);
-    else withDialogs(({ openNewDirect }) => openNewDirect(context, userIds).querySelector('form')?.requestSubmit()); // it waits, or shows the error
-  }
+  startDirect(userIds) { return this.#openDirect(userIds).then(this.#goTo, () => this.#askDirect(userIds)); }
 
-  /** @returns {import('./conversation_dialogs.js').Context} opens the channel that a dialog ends with */
-  #context() {
-    /** @param {Channel} channel */
-    const onDone = (channel) => {
-      this.#channels.add(channel, true);
-      this.#goTo(channel.channelId);
-    };
-    return { client: this.#client, me: this.#login.subject, onDone };
+  /** @param {string[]} userIds */
+  #openDirect(userIds) { return openDirect({ client: this.#client, channels: this.#channels }, userIds); }
+
+  /** @param {string[]} chosen are tried at once, which shows why they were refused */
+  #askDirect(chosen) {
+    return withDialogs(({ openNewDirect }) => {
+      const dialog = openNewDirect(chosen, (userIds) => this.#openDirect(userIds), this.#goTo);
+      if (chosen.length > 0) dialog.querySelector('form')?.requestSubmit();
+    });
   }
 
   /** @param {Channel | undefined} channel */

@@ -9,6 +9,7 @@ import { isPrivateId } from '../people/channel_names.js';
 import { watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
 import { replaceAddress } from '../lib/trail.js';
+import { isProvisional } from '../people/new_directs.js';
 
 /**
  * @typedef {object} Parts
@@ -59,12 +60,12 @@ export class Departures {
   moved(oldId, newId) {
     const { channels, timeline, outbox, composer, showChannel } = this.#parts;
     const isOpen = timeline.channelId === oldId;
-    const news = isOpen && channels.get(oldId) && 'This channel is now private.';
+    const news = isOpen && !isProvisional(oldId) && channels.get(oldId) && 'This channel is now private.';
     if (isOpen) timeline.close(); // which stores the place
     const hasDrafts = memory.moveChannel(oldId, newId);
     outbox.move(oldId, newId);
     this.#movePreferences(oldId, newId);
-    channels.remove(oldId);
+    if (!isProvisional(oldId)) channels.remove(oldId);
     if (isOpen) {
       replaceAddress(window.location.hash.replace(/^[^/]*/, `#${newId}`));
       showChannel();
@@ -127,7 +128,7 @@ export class Departures {
     const { client, outbox, composer, timeline } = this.#parts;
     /** @type {string[]} */
     const gone = [];
-    for (const channelId of [...new Set(channelIds)].filter((id) => !isPrivateId(id)).slice(0, ASKED_MAX)) {
+    for (const channelId of [...new Set(channelIds)].filter((id) => !isPrivateId(id) && !isProvisional(id)).slice(0, ASKED_MAX)) {
       const error = await client.call('ReadHistory', { channelId, limit: 1 }, { retry: true }).then(() => undefined, (problem) => problem);
       if (movedTo(error)) this.moved(channelId, movedTo(error));
       if (error?.reason !== 'CHANNEL_NOT_FOUND' || this.#offered.has(channelId)) continue;

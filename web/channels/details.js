@@ -3,7 +3,6 @@
 import { confirmed } from '../lib/confirm.js';
 import { part, setText } from '../lib/dom.js';
 import { plural } from '../lib/format.js';
-import { CALL_OPTIONS } from '../lib/forms.js';
 import { addMembers, isGuest } from '../guests/guests.js';
 import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
@@ -115,9 +114,7 @@ export class Details {
    * @param {string} channelId
    * @param {string} topic empty removes it
    */
-  async setTopic(channelId, topic) {
-    this.changed((await this.parts.client.call('SetTopic', { channelId, topic: topic.trim() }, CALL_OPTIONS)).channel);
-  }
+  setTopic(channelId, topic) { return actions.append('topic', { channelId, topic: topic.trim(), before: this.parts.channels.topicOf(channelId) }); }
 
   /**
    * Resolves to false if the user has thought better of it.
@@ -128,9 +125,7 @@ export class Details {
   async invite(channelId, userIds, isAgreed) {
     const { client, channels } = this.parts;
     if (channels.get(channelId)?.isDirect) throw new Error('nobody can be added to a direct message. Start a new one with everybody');
-    const channel = await addMembers(client, { channelId, isPrivate: channels.isPrivate(channelId) }, userIds, isAgreed);
-    if (channel) this.changed(channel);
-    return channel !== undefined;
+    return addMembers(client, { channelId, isPrivate: channels.isPrivate(channelId) }, userIds, isAgreed);
   }
 
   /**
@@ -147,15 +142,14 @@ export class Details {
    * @param {string} channelId
    */
   async leave(channelId) {
-    const { client, channels, attention, timeline, goTo } = this.parts;
+    const { channels, attention, timeline, goTo } = this.parts;
     const { isPrivate, isDirect, memberCount, lastSequence } = channels.get(channelId) ?? {};
     if (!isDirect && (isPrivate || isGuest())) {
       const text = isPrivate && memberCount === 1 ? 'You are the last member, so the channel is deleted with all its messages.'
         : isPrivate ? `You can no longer read its messages, until a member adds you again.${this.parts.conversations.allows('manage', channelId) ? ' Any webhooks of yours in it pause until its owner adopts them.' : ''}`
           : 'You can no longer read its messages. As a guest you cannot return by yourself: an admin has to add you again.';
       if (!await confirmed({ title: `Leave ${channels.nameOf(channelId)}?`, text, action: 'Leave' })) return false;
-      await client.call('RemoveChannelMember', { channelId }, CALL_OPTIONS);
-      channels.remove(channelId);
+      await actions.submit('listed', channelId, { channelId, isListed: false, isForGood: true, memberCount });
     } else {
       if (!attention.isOn) throw new Error('without an account, every conversation stays in your list. You can mute it instead');
       if (!channels.isListed(channelId)) throw new Error('it is not in your list');

@@ -6,12 +6,13 @@ import { directory } from '../people/directory.js';
 import { make, setText } from '../lib/dom.js';
 import { plural } from '../lib/format.js';
 import { CALL_OPTIONS, button, describe } from '../lib/forms.js';
-import { isGuest } from '../guests/guests.js';
+import { isGuest, queueMembers } from '../guests/guests.js';
 import { avatar, nameElement, nameText } from '../people/names.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { follow, signal, watch } from '../store/effects.js';
 import { place } from '../store/state.js';
 import { whenConnected } from '../lib/connection.js';
+import { actions } from '../store/actions.js';
 
 /** @typedef {import('../raftogram.js').ChannelMember} Member */
 /** @typedef {import('./details.js').Details} Details */
@@ -79,10 +80,13 @@ class MemberList {
     this.#channel = channel;
     this.#more.hidden = true;
     this.#add = channel.isDirect ? make('p', { class: 'part-note' }, 'To talk with other people too, start a new direct message.')
-      : button('Add people', () => openAddMembers(this.#context, channel, this.#members.value.map(({ userId }) => userId)), 'button primary');
+      : button('Add people', () => openAddMembers(client, channel, this.#members.value.map(({ userId }) => userId)), 'button primary');
     const present = channel.isPrivate ? null : presentPeople(details, 'Also here now', () => this.#members.value);
     const head = channel.isPrivate ? this.#add : make('div', { class: 'members-head' }, this.#count, this.#add);
-    this.content = [head, this.#orphaned, this.#problem, this.#status, this.#list, this.#more, this.#unnamed, present];
+    const queued = make('div', { class: 'part-note', 'aria-live': 'polite' });
+    follow(() => setText(queued, actions.all('members').filter(({ args, isDeferred }) => isDeferred && args.channelId === channel.channelId)
+      .map(({ args }) => `${args.userIds.map(nameText).join(', ')} will be ${args.isAdded ? 'added' : 'removed'} once you are connected.`).join(' ')));
+    this.content = [head, this.#orphaned, this.#problem, queued, this.#status, this.#list, this.#more, this.#unnamed, present];
     watch(() => (channel.isPrivate ? place.memberChecks : details.memberCount), () => this.load());
     watch(() => ({
       members: this.#members.value,
@@ -188,7 +192,7 @@ class MemberList {
     const text = this.#channel.isPrivate || isGuest(userId) ? 'They lose access to the channel and its history at once. Their messages stay.'
       : 'The channel leaves their sidebar. It is public, so they can still read it and join again.';
     if (!await confirmed({ title: `Remove ${nameText(userId)}?`, text, action: 'Remove' })) return;
-    await this.#context.client.call('RemoveChannelMember', { channelId: this.#channel.channelId, userId }, CALL_OPTIONS);
+    await queueMembers(this.#channel.channelId, { userIds: [userId], isAdded: false });
   }
 }
 

@@ -1,6 +1,7 @@
 // Warns before a channel gets the name of another.
 import { confirmed } from '../lib/confirm.js';
 import { slug } from '../lib/format.js';
+import { held } from '../lib/held_calls.js';
 
 const ASK_MS = 3000;
 
@@ -13,10 +14,10 @@ const fold = (name) => slug(name) || name.toLowerCase();
  * @param {{name: string, channelId?: string}} channel
  * @param {string} action labels the button that confirms
  */
-export async function isNameAgreed(client, { name, channelId }, action) {
+export async function isNameAgreed(client, { name, channelId }, action, method = 'UpdateChannel') {
   const [query] = (name.match(/[\p{L}\p{N}]+/gu) ?? [name]).sort((a, b) => b.length - a.length);
   // If this fails, so does the change, which reports it.
-  const { channels } = await client.call('ListChannels', { query, limit: 1000 }, { timeoutMs: ASK_MS }).catch(() => ({ channels: [] }));
+  const { channels } = await held(method, () => client.call('ListChannels', { query, limit: 1000 }, { timeoutMs: ASK_MS }).catch(() => ({ channels: [] })));
   const other = channels.find((channel) => !channel.isDirect && channel.channelId !== channelId && fold(channel.name || channel.channelId) === fold(name));
   if (!other) return true;
   const kind = other.isArchived ? 'An archived channel' : other.isPrivate ? 'A private channel' : 'A channel';

@@ -10,6 +10,7 @@ import { references } from '../references.js';
 import { ranked } from './switcher_rank.js';
 import { WAITING, whenConnected } from '../lib/connection.js';
 import { tab } from '../store/state.js';
+import { knownAccounts } from '../people/candidates.js';
 
 /** @typedef {import('./switcher_rank.js').Candidate & {key: string, content: () => (Node | null)[], choose: () => void}} Choice */
 /**
@@ -172,7 +173,8 @@ class Switcher {
     const beyond = this.#channelSearch.found.filter(({ channelId }) => !channels.isListed(channelId));
     const listed = [...channels.sorted.map(({ channelId }) => channels.get(channelId)), ...beyond].filter(({ isDirect }) => sign !== (isDirect ? '#' : '@'));
     const met = new Set([person.name, ...listed.flatMap(({ isDirect, memberIds }) => (isDirect && memberIds.length === 2 ? memberIds : []))]);
-    const userIds = sign === '#' ? [] : [...new Set([...this.#userIds, ...references.names])]
+    const known = tab.isConnected ? [] : knownAccounts(words).slice(0, PEOPLE_MAX).map(({ userId }) => userId);
+    const userIds = sign === '#' ? [] : [...new Set([...this.#userIds, ...known, ...references.names])]
       .filter((userId) => !met.has(userId) && !directory.account(userId)?.isDisabled);
     const choices = [...listed.map((channel) => channelChoice(channel, this.#parts)), ...userIds.map((userId) => personChoice(userId, this.#parts))];
     const matches = this.#isForMessages && !words ? [] : ranked(choices, words).slice(0, ROWS_MAX);

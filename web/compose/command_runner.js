@@ -2,8 +2,8 @@
 import { COMMANDS, botCommands, commandIn, mayBeOfBot, misuseOf, obstacleOf } from './commands.js';
 import { explain } from '../lib/format.js';
 import { begunCommand } from './mention_choices.js';
-import { WAITING } from '../lib/connection.js';
-import { tab } from '../store/state.js';
+import { held } from '../lib/held_calls.js';
+import { isProvisional } from '../people/new_directs.js';
 
 /**
  * The box in which a text was entered.
@@ -70,8 +70,13 @@ export class CommandRunner {
    */
   async enter(text, box) {
     const { bots } = this.#parts;
-    if (!tab.isConnected && bots?.isOn && mayBeOfBot(text)) box.ask(WAITING);
-    const failure = bots?.isOn && mayBeOfBot(text) ? await bots.load().then(() => '', explain) : '';
+    if (this.#running.has(text)) return;
+    let failure = '';
+    if (bots?.isOn && mayBeOfBot(text)) {
+      this.#running.add(text);
+      failure = await held('RunCommand', () => bots.load()).then(() => '', explain);
+      this.#running.delete(text);
+    }
     const found = commandIn(text);
     if (failure) {
       box.ask(`The commands could not be loaded: ${failure}. Nothing was sent.`, ['Send as a message', () => box.post(text)]);
@@ -79,7 +84,7 @@ export class CommandRunner {
       box.post(text);
     } else if (!found.command) {
       box.ask(`${found.typed} is not a command, so nothing was sent.`, ['Send as a message', () => box.post(text)]);
-    } else if (!this.#running.has(text)) {
+    } else {
       this.#running.add(text);
       try {
         await this.#run(found.command, (found.command.botId ? commandIn(box.written) ?? found : found).rest, box);
@@ -98,11 +103,12 @@ export class CommandRunner {
   async #run(command, rest, box) {
     const problem = obstacleOf(command, { ...box, isLoggedIn: this.#parts.login.subject !== '' }) || misuseOf(command, rest);
     if (problem) throw new Error(problem);
+    if (command.botId && isProvisional(box.channelId)) throw new Error('this conversation had not started yet. Enter it again once it has');
     if (command.write) {
       box.post(command.write(rest));
       return;
     }
-    box.ask(tab.isConnected ? `Running /${command.name}…` : WAITING);
+    box.ask(`Running /${command.name}…`);
     const outcome = await command.run?.(rest, { ...this.#parts, channelId: box.channelId, isStillOpen: box.isStillOpen });
     if (outcome !== false) box.clear();
     if (box.isStillOpen()) box.tell(outcome || '');

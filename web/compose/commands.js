@@ -1,14 +1,14 @@
 // The commands of the message box. This file is part of the first load: a command must never be taken for a message
 // because a module is missing.
 import { confirmed } from '../lib/confirm.js';
-import { CALL_OPTIONS } from '../lib/forms.js';
 import { isGuest } from '../guests/guests.js';
 import { nameText } from '../people/names.js';
 import { statusOf } from '../people/status.js';
 import { cut } from '../lib/text.js';
-import { mentionAt, typedMentions } from './typed_mentions.js';
+import { CommandLookUps, mentionAt, typedMentions } from './typed_mentions.js';
 import { actions } from '../store/actions.js';
-import { tab } from '../store/state.js';
+import { openDirect } from '../people/new_directs.js';
+import { QUEUED } from '../lib/connection.js';
 
 /**
  * @typedef {object} Parts
@@ -62,7 +62,7 @@ async function recipientsIn(written) {
   const userIds = new Set();
   let rest = written;
   for (let between = /^/.exec(rest); between; between = NEXT_RECIPIENT.exec(rest)) {
-    const mention = await mentionAt(rest, between[0].length);
+    const mention = await mentionAt(rest, between[0].length, new CommandLookUps());
     if (userIds.size > 0 && !mention.userId && !mention.candidates) break; // "@here" or "@5pm" begins the message
     rest = rest.slice(mention.at + mention.typed.length);
     // "@Bob Smith" is not for bob, who is Bob Baker.
@@ -84,24 +84,23 @@ async function sendDirect(rest, { client, channels, send, goTo, isStillOpen }) {
     text: `They will all read it, in one conversation. To write only to ${nameText(userIds[0])}, put a colon after that name.`,
     action: 'Send to all',
   })) return false;
-  const known = !tab.isConnected && channels.directWith(userIds);
-  const channel = known || (await client.call('OpenDirect', { userIds }, CALL_OPTIONS)).channel;
-  if (!known) channels.add(channel, true);
-  if (text && !send({ channelId: channel.channelId, text })) throw new Error('too many messages are waiting to be sent');
-  if (isStillOpen()) goTo(channel.channelId);
+  const channelId = await openDirect({ client, channels }, userIds);
+  if (text && !send({ channelId, text })) throw new Error('too many messages are waiting to be sent');
+  if (isStillOpen()) goTo(channelId);
   return '';
 }
 
 /** @type {NonNullable<Command['run']>} */
 async function invite(rest, { channels, details, channelId }) {
-  const mentions = await typedMentions(rest);
+  const mentions = await typedMentions(rest, new CommandLookUps());
   const others = mentions.reduceRight((left, { at, typed }) => left.slice(0, at) + left.slice(at + typed.length), rest);
   if (!/^([\s,]|and)*$/.test(others) || mentions.length === 0) throw new Error('name only people, as in /invite @ann @bob');
   const userIds = [...new Set(mentions.map(userIdOf))];
   const names = listOf(userIds);
   const exposes = channels.isPrivate(channelId) && !channels.get(channelId)?.isDirect;
   const isAgreed = () => !exposes || confirmed({ title: `Add ${names}?`, text: 'They will be able to read this private channel.', action: 'Add' });
-  if (!await details.invite(channelId, userIds, isAgreed)) return false;
+  const outcome = await details.invite(channelId, userIds, isAgreed);
+  if (outcome !== 'stored') return outcome && QUEUED;
   return `${names} ${userIds.length > 1 ? 'are members' : 'is a member'} of this channel.`; // some may have been before
 }
 
@@ -133,7 +132,7 @@ export const COMMANDS = [
     takes: 'text',
     about: 'Set the topic of this conversation',
     isOfChannel: true,
-    run: (rest, { details, channelId }) => details.setTopic(channelId, rest).then(() => 'The topic is set.'),
+    run: (rest, { details, channelId }) => details.setTopic(channelId, rest).then((isStored) => (isStored ? 'The topic is set.' : QUEUED)),
   },
   { name: 'invite', takes: '@person', about: 'Add people to this channel', needsLogin: true, isOfChannel: true, isNotForGuests: true, run: invite },
   {

@@ -14,6 +14,7 @@ import { OutboxStore } from './outbox_store.js';
 import { SenderLease } from './sender_lease.js';
 import { wellFormed } from '../lib/text.js';
 import { UnsentFiles, copiesOf } from './unsent_files.js';
+import { isProvisional } from '../people/new_directs.js';
 
 const ENTRIES_MAX = 200;
 const REUPLOADS_MAX = 2; // of a message whose files the cluster no longer has
@@ -54,6 +55,7 @@ export class Outbox {
   #store;
   #lease = new SenderLease();
   #address; // (entry, text) => its `text` and `mentioned`, once the names in it are looked up
+  #open; // (channelId) of a provisional conversation; it calls move()
   #onStored;
   #onMoved; // (oldId, newId): the channel was made private; it calls move()
   #onRefused; // (entry, error): a node has refused it
@@ -67,9 +69,10 @@ export class Outbox {
   #isIdentified = false; // a node has confirmed memory.subject: nothing is sent before
 
   // onChange() is called after every change of what `entriesIn` and the counts tell.
-  constructor({ client, memory, isShown, address, onStored, onMoved, onRefused, onChange }) {
+  constructor({ client, memory, isShown, address, open, onStored, onMoved, onRefused, onChange }) {
     this.#onMoved = onMoved;
     this.#address = address;
+    this.#open = open;
     this.#client = client;
     this.#memory = memory;
     this.#isShown = isShown;
@@ -412,7 +415,7 @@ export class Outbox {
   // A message for another cluster or of another name needs none: #send() fails it.
   #needsUpload(entry) {
     const isForHere = (!entry.clusterId || entry.clusterId === this.#client.clusterId) && !this.#hasOtherName(entry);
-    return entry.state === 'sending' && isForHere && this.files.of(entry).some(({ record }) => !record.stored);
+    return entry.state === 'sending' && isForHere && !isProvisional(entry.channelId) && this.files.of(entry).some(({ record }) => !record.stored);
   }
 
   #stopUploads(entry) { for (const upload of this.files.of(entry)) upload.stop(); }
@@ -529,11 +532,16 @@ export class Outbox {
     const { channelId, authorId, kind, text, undoes, targetSequence, inThread, alsoInChannel } = entry;
     const clientMessageId = undoes ?? entry.clientMessageId;
     const about = targetSequence ? { kind, targetSequence, ...(inThread && { inThread, alsoInChannel }) } : {};
-    if (files) about.fileIds = files.map(({ fileId }) => fileId);
+    if (files && !isProvisional(channelId)) about.fileIds = files.map(({ fileId }) => fileId);
     const message = { channelId, authorId: wellFormed(authorId), text: wellFormed(text), clientMessageId, ...about };
     entry.controller = new AbortController();
     const { signal } = entry.controller;
     try {
+      if (isProvisional(channelId)) {
+        entry.controller = null;
+        await this.#open(channelId);
+        return true;
+      }
       if (entry.uploads) await Promise.all(uploads.map((upload) => upload.cacheImage()));
       const content = !kind || kind === 'EDIT' ? await this.#address(entry, message.text) : {};
       const { sequence } = await this.#client.send({ ...message, ...content }, { signal });

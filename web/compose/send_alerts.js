@@ -25,14 +25,14 @@ export function alertAbout({ channelId, thread }, text) {
 /**
  * An alert that stays until it is dismissed, because its button may be the only way to a text.
  * @param {string} text
- * @param {string} label
- * @param {() => unknown} action
+ * @param {string} [label]
+ * @param {() => unknown} [action]
  */
-export const alertWith = (text, label, action) => add(text, button(label, action, 'text-button'));
+export const alertWith = (text, label = '', action = undefined) => add(text, action ? button(label, action, 'text-button') : null);
 
 /**
  * @param {string} text
- * @param {HTMLElement} control
+ * @param {HTMLElement | null} control
  * @returns {HTMLElement}
  */
 function add(text, control) {

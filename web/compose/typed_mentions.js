@@ -6,6 +6,8 @@ import { directory } from '../people/directory.js';
 import { markedNodes } from '../markup/markdown.js';
 import { withoutEnd, wordsOf } from './mention_choices.js';
 import { ALL, idsIn, references } from '../references.js';
+import { promptly } from '../lib/connection.js';
+import { held } from '../lib/held_calls.js';
 
 /** @typedef {import('../raftogram.js').User} User */
 /**
@@ -74,6 +76,7 @@ async function usersOf(call) {
 
 /** The calls for one text. Each is made once, however often a name is repeated. */
 class LookUps {
+  isOffline = false;
   /** @type {Map<string, ReturnType<typeof usersOf>>} */
   #searches = new Map();
   /** @type {Map<string, ReturnType<typeof accountOf>>} */
@@ -96,6 +99,19 @@ class LookUps {
   }
 }
 
+/** For a command, which cannot leave its names to the outbox. Without a connection, the loaded accounts decide. */
+export class CommandLookUps extends LookUps {
+  /** @type {LookUps['search']} */
+  async search(prefix, limit) {
+    const found = await promptly(() => super.search(prefix, limit));
+    this.isOffline ||= !found;
+    return found ?? { users: [], hasMore: false, isRefused: true };
+  }
+
+  /** @param {string} word */
+  account(word) { return directory.account(idsIn(word)[0]) ? accountOf(word) : held('RunCommand', () => accountOf(word)); }
+}
+
 /**
  * The longest beginning of `words` that is a whole name of several words, and the accounts that have it.
  * @param {string} words
@@ -107,7 +123,7 @@ async function wholeNameIn(words, lookUps) {
   const found = await lookUps.search(`${parts[0]} ${parts[1]}`, FOUND_MAX);
   const { isRefused } = found;
   // Without the list, the name may still be that of somebody whom this tab has shown, or spell an id.
-  if (isRefused) await Promise.all(['-', '_'].map((joint) => lookUps.account(`${parts[0]}${joint}${parts[1]}`)));
+  if (isRefused && !lookUps.isOffline) await Promise.all(['-', '_'].map((joint) => lookUps.account(`${parts[0]}${joint}${parts[1]}`)));
   const users = isRefused ? directory.accounts.filter(({ isErased }) => !isErased) : found.users;
   for (const { index, 0: last } of [...words.matchAll(WORD_END)].reverse()) {
     const name = words.slice(0, index + last.length);
@@ -186,10 +202,9 @@ export async function mentionAt(text, at, lookUps = new LookUps()) {
  * @param {string} text
  * @returns {Promise<Mention[]>}
  */
-export async function typedMentions(text) {
+export async function typedMentions(text, lookUps = new LookUps()) {
   const mentions = [];
   const seen = new Set();
-  const lookUps = new LookUps();
   for (const at of /[@＠]/.test(text) ? signsIn(text) : []) {
     const word = /^[\w-]*/.exec(text.slice(at + 1, at + 1 + NAME_UNITS_MAX))?.[0] ?? '';
     if (seen.size >= MENTIONS_MAX && !idsIn(word).some((id) => ALL.includes(id))) {

@@ -5,6 +5,7 @@ import { OutboxStore } from './outbox_store.js';
 import { SenderLease } from './sender_lease.js';
 import { TaskQueue } from '../lib/task_queue.js';
 import { Upload } from '../files/upload.js';
+import { isProvisional } from '../people/new_directs.js';
 
 /** @typedef {import('../files/upload.js').FileRecord} FileRecord */
 /** @typedef {import('../files/upload_tray.js').Place} Place */
@@ -116,7 +117,7 @@ export class UnsentFiles extends EventTarget {
       id: `file/${newClientMessageId()}`, name: file.name, contentType: file.type, size: file.size, subject, authorId, clusterId, channelId, thread, order,
     });
     const kept = upload.take(file);
-    if (this.hasSlotsFor([upload], EARLY_MAX)) upload.start();
+    if (!isProvisional(channelId) && this.hasSlotsFor([upload], EARLY_MAX)) upload.start();
     await kept;
     return Boolean(upload.record.isKept);
   }

@@ -10,6 +10,7 @@ import { Outcome } from '../lib/outcome.js';
 import { PagedList } from '../lib/paged_list.js';
 import { PeoplePicker } from '../people/people_picker.js';
 import { section } from '../lib/tabbed_dialog.js';
+import { held } from '../lib/held_calls.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Methods['SetGroup'][1]['group']} Group */
@@ -24,7 +25,7 @@ const PAGE = 100;
  */
 async function create(client, group) {
   const { groupId } = group;
-  if (await knownGroups.load(groupId, 0)) throw new Error(`There is a group @${groupId} already.`);
+  if (await held('SetGroup', () => knownGroups.load(groupId, 0))) throw new Error(`There is a group @${groupId} already.`);
   await client.call('SetGroup', group, CALL_OPTIONS).catch((error) => {
     throw error.reason === 'USER_EXISTS' ? new Error(`@${groupId} is somebody’s username. Choose another handle.`) : error;
   });
@@ -41,7 +42,7 @@ function groupForm(client, group, onSaved) {
     autocomplete: 'off', required: '', autocapitalize: 'none', maxlength: '32', placeholder: 'oncall',
     pattern: String.raw`[a-z][a-z0-9_\-]{0,31}`, title: 'Begin with a letter, and use only lowercase letters, digits, - and _',
   });
-  const picker = new PeoplePicker({ hasAccounts: true, max: MEMBERS_MAX, chosen: group?.memberIds });
+  const picker = new PeoplePicker({ max: MEMBERS_MAX, chosen: group?.memberIds });
   const action = async () => {
     const changed = { groupId: group?.groupId ?? id.value, name: name.value.trim(), memberIds: picker.userIds };
     await (group ? client.call('SetGroup', changed, CALL_OPTIONS) : create(client, changed));

@@ -13,6 +13,7 @@ import { PagedList, ROWS_PER_STEP } from '../lib/paged_list.js';
 import { askAndDo } from '../lib/question.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { timeText } from '../lib/times.js';
+import { held } from '../lib/held_calls.js';
 
 /** @typedef {import('../admin/admin_account.js').Admin} Admin */
 /** @typedef {import('../raftogram.js').Channel} Channel */
@@ -138,7 +139,7 @@ export function guestSections(admin, user, chooseRoles, redraw) {
   const hasEnded = Number(guestUntilUnixMs) > 0 && Number(guestUntilUnixMs) <= Date.now();
   const action = async () => {
     // SetGuest would also turn them back into a guest.
-    const { users: [now] } = await admin.client.call('GetUsers', { userIds: [userId] }, CALL_OPTIONS);
+    const { users: [now] } = await held('SetGuest', () => admin.client.call('GetUsers', { userIds: [userId] }, CALL_OPTIONS));
     directory.learn([now]);
     if (!now.isGuest) throw new Error('Somebody has made them a member meanwhile, so they have no last day.');
     directory.learn([(await admin.client.call('SetGuest', { userId, isGuest: true, untilUnixMs: end.read() }, CALL_OPTIONS)).user]);

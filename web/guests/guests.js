@@ -3,6 +3,9 @@ import { confirmed } from '../lib/confirm.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { directory } from '../people/directory.js';
 import { nameText } from '../people/names.js';
+import { promptly } from '../lib/connection.js';
+import { actions } from '../store/actions.js';
+import { slices } from '../store/state.js';
 
 const NAMED_MAX = 5;
 
@@ -15,10 +18,10 @@ export const isGuest = (userId = directory.ownUserId) => directory.account(userI
  * @param {{channelId: string, isPrivate: boolean}} channel
  * @param {string[]} userIds
  * @param {() => Promise<boolean> | boolean} [isAgreed] asks instead, if there are none
- * @returns {Promise<import('../raftogram.js').Channel | undefined>} undefined if the user declines
+ * @returns {Promise<'stored' | 'queued' | false>} false if the user declines
  */
 export async function addMembers(client, { channelId, isPrivate }, userIds, isAgreed = () => true) {
-  if (client.hello?.hasAccounts) directory.learn((await client.call('GetUsers', { userIds }, CALL_OPTIONS)).users);
+  if (client.hello?.hasAccounts) directory.learn((await promptly(() => client.call('GetUsers', { userIds }, CALL_OPTIONS)))?.users ?? []);
   const guests = userIds.filter((userId) => isGuest(userId));
   const names = [...guests.slice(0, NAMED_MAX).map(nameText), ...guests.length > NAMED_MAX ? ['others'] : []];
   const history = isPrivate ? 'also the earlier ones unless it hides them from new members' : 'back to the first one';
@@ -27,5 +30,8 @@ export async function addMembers(client, { channelId, isPrivate }, userIds, isAg
     text: `${new Intl.ListFormat('en').format(names)} will see this channel’s messages and files, ${history}. They will also see its members, and can write to them directly.`,
     action: 'Add',
   });
-  return isConfirmed ? (await client.call('AddChannelMembers', { channelId, userIds }, CALL_OPTIONS)).channel : undefined;
+  return isConfirmed && (await queueMembers(channelId, { userIds, isAdded: true, guestIds: guests }) ? 'stored' : 'queued');
 }
+
+/** @type {(channelId: string, change: {userIds: string[], isAdded: boolean, guestIds?: string[]}) => Promise<boolean>} */
+export const queueMembers = (channelId, change) => actions.append('members', { channelId, ...change, lastSequence: slices.counts.get(channelId)?.lastSequence ?? 0 });

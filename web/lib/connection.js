@@ -1,10 +1,11 @@
 // Lets a view wait for the connection, and say so.
-import { isTransient } from '../store/actions.js';
+import { DEFER_MS, isTransient, isUnreachable } from '../store/actions.js';
 import { watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
 import { setText } from './dom.js';
 
 export const WAITING = 'Waiting for a connection…';
+export const QUEUED = 'This is saved once you are connected.';
 const WAITERS_MAX = 100; // beyond it the oldest fails
 
 /** @type {((isConnected: boolean) => void)[]} */
@@ -12,6 +13,21 @@ const waiters = [];
 const isUsable = () => tab.isConnected && tab.connection.shown !== 'quorum';
 
 watch(isUsable, (isBack) => { if (isBack) for (const wake of waiters.splice(0)) wake(true); });
+
+/**
+ * Resolves to undefined without a connection, or if the response is late. The caller then uses what the tab knows.
+ * @template Result
+ * @param {() => Promise<Result>} read
+ * @returns {Promise<Result | undefined>}
+ */
+export const promptly = (read) => new Promise((resolve, reject) => {
+  if (!isUsable()) {
+    resolve(undefined);
+    return;
+  }
+  const timer = setTimeout(() => resolve(undefined), DEFER_MS);
+  read().then(resolve, (error) => (isUnreachable(error) ? resolve(undefined) : reject(error))).finally(() => clearTimeout(timer));
+});
 
 /**
  * Runs `read` once there is a connection, and again if it fails for the lack of one.

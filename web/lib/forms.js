@@ -1,8 +1,6 @@
 // Building blocks for the forms of accounts: fields, submission with error reporting, and secrets to copy.
 import { make, setText } from './dom.js';
 import { explain } from './format.js';
-import { WAITING } from './connection.js';
-import { tab } from '../store/state.js';
 
 /** @typedef {Node | string | null} Child */
 
@@ -123,7 +121,7 @@ export function form({ id, submit, action, look = 'primary' }, ...fields) {
     if (send.hasAttribute('aria-disabled')) return;
     send.setAttribute('aria-disabled', 'true'); // `disabled` would drop the focus
     problem.hidden = true;
-    result.replaceChildren(tab.connection.shown === 'lost' ? WAITING : '');
+    result.replaceChildren();
     try {
       result.replaceChildren(await action() ?? '');
       result.querySelector('input')?.focus();

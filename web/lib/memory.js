@@ -408,6 +408,11 @@ export const memory = {
 
   set actions(all) { write('localStorage', ofSubject('actions'), all.length > 0 ? all : undefined); },
 
+  // See shell/held_notices.js.
+  get heldCalls() { return read('localStorage', ofSubject('heldCalls'), []); },
+
+  set heldCalls(all) { write('localStorage', ofSubject('heldCalls'), all.length > 0 ? all : undefined); },
+
   // Whose notifications this browser's push subscription brings; '': it has none.
   get pushUserId() { return read('localStorage', 'pushUser', ''); },
 

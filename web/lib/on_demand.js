@@ -1,10 +1,9 @@
 // Modules and style sheets that the first screen does not need. Each loads when it is used, and all of them once the
 // user is active: they come from the page's own node, which may have failed by the time that they are needed.
 import { make, part } from './dom.js';
-import { whenConnected } from './connection.js';
-import { tab } from '../store/state.js';
+import { imported, preload } from './download.js';
 
-const PROBE_MS = 5000;
+const NOTE_AFTER_MS = 1000;
 
 /** @type {(() => Promise<unknown>)[]} */
 const loaders = [];
@@ -13,7 +12,7 @@ const sheets = new Map();
 
 /** @param {string} href */
 export function loadSheet(href) {
-  const loading = sheets.get(href) ?? new Promise((done, fail) => {
+  const loading = sheets.get(href) ?? preload(href).then(() => new Promise((done, fail) => {
     const link = make('link', { rel: 'stylesheet', href });
     link.onload = done;
     link.onerror = () => {
@@ -22,24 +21,22 @@ export function loadSheet(href) {
       fail(new Error(`${href} was not loaded`));
     };
     document.head.append(link);
-  });
+  }));
   sheets.set(href, loading);
   return loading;
 }
 
-/** @type {Promise<void> | undefined} */
-let reaching;
+let awaited = 0;
 
-/** A browser does not repeat an import that has failed, so none is begun that is sure to fail. */
-function reachNode() {
-  const isInDoubt = tab.disconnectedAtMs > 0 && !tab.isConnected && !navigator.serviceWorker?.controller;
-  if (!isInDoubt) return undefined;
-  const connected = () => whenConnected(null, async () => {}).catch(() => {});
-  reaching ??= fetch(import.meta.url, { method: 'HEAD', cache: 'no-store', signal: AbortSignal.timeout(PROBE_MS) }).catch(connected).then(() => {
-    reaching = undefined;
-    part('load-wait').hidden = true;
+/** @type {<Result>(loading: Promise<Result>) => Promise<Result>} Says so if it takes long. */
+export function withNote(loading) {
+  const timer = setTimeout(() => { part('load-wait').hidden = false; }, NOTE_AFTER_MS);
+  awaited += 1;
+  return loading.finally(() => {
+    clearTimeout(timer);
+    awaited -= 1;
+    if (awaited === 0) part('load-wait').hidden = true;
   });
-  return reaching;
 }
 
 /**
@@ -54,16 +51,14 @@ export function onDemand(load, { sheet = [], isOptional = false } = {}) {
   /** @type {Module | undefined} */
   let module;
   let uses = 0;
-  const loadNow = () => Promise.all([load(), ...[sheet].flat().map(({ href }) => loadSheet(href))])
+  const complete = () => Promise.all([imported(load), ...[sheet].flat().map(({ href }) => loadSheet(href))])
     .then(([loaded]) => { module = loaded; }, () => {});
-  const complete = () => reachNode()?.then(loadNow) ?? loadNow();
   loaders.push(complete);
   return async (use) => {
     uses += 1;
-    const [number, isWaiting] = [uses, !module && !isOptional && reachNode() !== undefined];
-    if (isWaiting) part('load-wait').hidden = false;
-    if (!module) await complete();
-    if (isWaiting && number !== uses) return; // the user has pressed again
+    const [number, sinceMs] = [uses, performance.now()];
+    if (!module) await (isOptional ? complete() : withNote(complete()));
+    if (!isOptional && number !== uses && performance.now() - sinceMs > NOTE_AFTER_MS) return; // the user has pressed again
     if (!isOptional) part('load-error').hidden = module !== undefined;
     if (module && !part('app').hidden) use(module);
   };

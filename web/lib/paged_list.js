@@ -2,7 +2,7 @@
 import { icon, make, setText } from './dom.js';
 import { plural } from './format.js';
 import { button, describe } from './forms.js';
-import { whenConnected } from './connection.js';
+import { promptly, whenConnected } from './connection.js';
 
 /**
  * @template Item
@@ -13,6 +13,7 @@ import { whenConnected } from './connection.js';
  * @typedef {object} Options
  * @property {string} [id] of the list
  * @property {(cursor: string, text: string) => Promise<Page<Item>>} load may return few items, or none, before the end
+ * @property {(text: string) => Item[]} [known] are shown while the first page waits
  * @property {(item: Item) => HTMLElement} rowOf
  * @property {string} noun for counting the rows
  * @property {(text: string) => string} emptyText
@@ -98,7 +99,10 @@ export class PagedList {
     if (isFirst) this.#more.hidden = true; // its cursor is that of the previous search
     try {
       for (let pages = 0; (next || (isFirst && pages === 0)) && pages < PAGES_PER_STEP_MAX && items.length < ROWS_PER_STEP; pages += 1) {
-        const page = await whenConnected(this.#status, () => this.#options.load(next, this.text));
+        const { load, known, rowOf } = this.#options;
+        const loading = whenConnected(this.#status, () => load(next, this.text));
+        if (known && isFirst && !await promptly(() => loading) && round === this.#round) this.#list.replaceChildren(...known(this.text).slice(0, ROWS_PER_STEP).map(rowOf));
+        const page = await loading;
         if (round !== this.#round) return undefined;
         items = [...items, ...page.items];
         ({ next } = page);

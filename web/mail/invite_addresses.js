@@ -4,6 +4,7 @@ import { make } from '../lib/dom.js';
 import { CALL_OPTIONS, field } from '../lib/forms.js';
 import { Mailing } from './mailing.js';
 import { memory } from '../lib/memory.js';
+import { held } from '../lib/held_calls.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').User} User */
@@ -119,7 +120,7 @@ export class InviteAddresses {
   /** @param {import('./mailing.js').Invite} settings of the new accounts */
   async send(settings) {
     this.#accounts = null; // people may have joined since
-    await this.#read();
+    await held('CreateInvite', () => this.#read());
     if (this.count === 0) throw new Error('There is nobody in this list to invite.');
     this.#text.readOnly = true;
     this.#mailing.element.scrollIntoView({ block: 'nearest' });

@@ -8,7 +8,7 @@ import { addressKey } from './address_list.js';
 /** @typedef {{invite: Invite, onState: (state: State, error?: unknown) => void}} Job */
 /** @typedef {Job & {state: State, dueMs: number, deferrals: number, losses: number, isResponseLost?: boolean}} Task */
 
-const OPTIONS = { retry: true, timeoutMs: 60000 };
+const OPTIONS = { retry: true, timeoutMs: 60000, isUnheld: true }; // a run waits by itself
 const FAILURES_IN_A_ROW_MAX = 10;
 const LOSSES_MAX = 3; // of one person: mails that fail after their call
 const PENDING_MAX = 3;

@@ -4,6 +4,7 @@ import { plural } from '../lib/format.js';
 import { button, describe } from '../lib/forms.js';
 import { InviteRun, mailedInvites, recipientKey } from './invite_run.js';
 import { mail } from './mail.js';
+import { held } from '../lib/held_calls.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Methods['CreateInvite'][0]} Invite */
@@ -27,7 +28,7 @@ const LOOKS = { sent: 'is-good', failed: 'is-bad', unconfirmed: 'is-bad' };
  * @param {Client} client
  */
 export async function requireMail(client) {
-  if (!await mail.refresh(client)) throw new Error('This server sends no mail.');
+  if (!await held('CreateInvite', () => mail.refresh(client))) throw new Error('This server sends no mail.');
 }
 
 /**

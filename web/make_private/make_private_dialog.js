@@ -7,6 +7,7 @@ import { CALL_OPTIONS, form } from '../lib/forms.js';
 import { labelOf, titleOf } from '../people/channel_names.js';
 import { directory } from '../people/directory.js';
 import { PeoplePicker } from '../people/people_picker.js';
+import { held } from '../lib/held_calls.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 /** @typedef {import('../raftogram.js').Client} Client */
@@ -25,7 +26,7 @@ const CONSEQUENCES = [
  * @param {string} channelId
  */
 async function joinedIn(client, channelId) {
-  const { members, hasMore } = await client.call('ListChannelMembers', { channelId, limit: MEMBERS_MAX }, CALL_OPTIONS);
+  const { members, hasMore } = await held('MakeChannelPrivate', () => client.call('ListChannelMembers', { channelId, limit: MEMBERS_MAX }, CALL_OPTIONS));
   if (hasMore) return null;
   const userIds = members.map(({ userId }) => userId).filter((userId) => userId !== directory.ownUserId);
   if (userIds.length > 0 && client.hello?.hasAccounts) directory.learn((await client.call('GetUsers', { userIds }, CALL_OPTIONS)).users);
@@ -40,7 +41,7 @@ export async function openMakePrivate({ client, channel, onDone }) {
   const { channelId } = channel;
   const me = directory.ownUserId;
   const joined = await joinedIn(client, channelId);
-  const picker = new PeoplePicker({ hasAccounts: client.hello?.hasAccounts === true, max: MEMBERS_MAX, chosen: joined ?? [], present: new Map([[me, 'You']]) });
+  const picker = new PeoplePicker({ max: MEMBERS_MAX, chosen: joined ?? [], present: new Map([[me, 'You']]) });
   const count = make('h3', { 'aria-live': 'polite' });
   const showCount = () => setText(count, picker.userIds.length === 0 ? 'Only you will be in it' : `You and ${plural(picker.userIds.length, 'other')} will be in it`);
   new MutationObserver(showCount).observe(picker.element, { childList: true, subtree: true });

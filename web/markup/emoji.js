@@ -1,4 +1,5 @@
 // All emoji with their names and short codes, fetched on first use. scripts/vendor.py generates the data.
+import { download } from '../lib/download.js';
 
 /** @typedef {[text: string, label: string, codes: string, tags: string, version: number, tones?: string[]]} Row */
 /**
@@ -30,9 +31,9 @@ class Catalog {
 
   /** Resolves to whether the data is there. After a failure, the next call tries again. */
   load() {
-    this.#loading ??= fetch(new URL('../vendor/emoji/emoji.json', import.meta.url))
-      .then(async (response) => {
-        this.fill(await response.json());
+    this.#loading ??= download(new URL('../vendor/emoji/emoji.json', import.meta.url).href)
+      .then((text) => {
+        this.fill(JSON.parse(text));
         return true;
       })
       .catch(() => {

@@ -1,6 +1,7 @@
 // Colours code blocks. highlight.js runs in a worker, because some input takes its grammars very long: the code
 // is readable at once, and stays plain if the worker is late or cannot be loaded.
 import { make } from '../lib/dom.js';
+import { preload } from '../lib/download.js';
 
 /** @typedef {[length: number, className: string][]} Runs */
 
@@ -40,7 +41,9 @@ function response(from, deadlineMs) {
  */
 async function runsOf(code, language) {
   if (!worker) {
-    worker = new Worker(new URL('./highlight_worker.js', import.meta.url), { type: 'module' });
+    const url = new URL('./highlight_worker.js', import.meta.url);
+    await preload(url.href);
+    worker = new Worker(url, { type: 'module' });
     if (!await response(worker)) return null;
   }
   worker.postMessage({ code, language });

@@ -3,6 +3,7 @@
 import { make } from '../lib/dom.js';
 import { catalog } from './emoji.js';
 import { Parser } from './parser.js';
+import { imported } from '../lib/download.js';
 
 /** @typedef {import('./parser.js').Token} Token */
 /** @typedef {HTMLElement | string} Piece */
@@ -27,7 +28,7 @@ const isOfThisPage = (href) => href.split('#', 1)[0] === globalThis.location?.hr
 /** @type {(token: Token) => HTMLElement} */
 function codeBlock({ content, info: language }) {
   const code = make('code', {}, content);
-  if (language) import('./highlight.js').then(({ highlight }) => highlight(code, language), () => {}); // else it stays plain
+  if (language) imported(() => import('./highlight.js')).then(({ highlight }) => highlight(code, language), () => {}); // else it stays plain
   return make('div', { class: 'code-block' },
     language ? make('span', { class: 'code-language' }, language) : null,
     make('pre', { tabindex: '0', dir: 'ltr' }, code),

@@ -26,6 +26,7 @@ import { threadCovers } from '../lib/panel.js';
 import { isEqual, watch } from '../store/effects.js';
 import { place as open, tab } from '../store/state.js';
 import { redirect } from '../lib/trail.js';
+import { isProvisional } from '../people/new_directs.js';
 
 const PAGE = 50;
 const STEP = 20; // messages read at once while one scrolls: they are laid out in one frame
@@ -177,6 +178,10 @@ export class Timeline extends EventTarget {
   open(channelId, sequence = 0, isRestart = false) {
     this.close(isRestart);
     open.channelId = channelId;
+    if (isProvisional(channelId)) {
+      this.#edge.textContent = 'This conversation has not started yet. You can already write.';
+      return;
+    }
     this.#linked = sequence;
     this.#edge.textContent = 'Loading…';
     this.#region.setAttribute('aria-busy', 'true');

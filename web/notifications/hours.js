@@ -1,7 +1,10 @@
 // The hours in which a person wants notifications, and how the form shows them.
+import { session } from '../store/state.js';
+import { isEqual } from '../store/effects.js';
 
 /** @typedef {{weekday: number, fromMinute: number, toMinute: number}} Hours */
 /** @typedef {{timeZone: string, hours: Hours[]}} Schedule */
+/** @typedef {Schedule & {isMailOff: boolean}} Settings */
 
 const DAY_MINUTES = 1440;
 const WEEKDAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'];
@@ -22,8 +25,25 @@ export function isWithinHours({ timeZone, hours }, time) {
   return hours.some(({ weekday, fromMinute, toMinute }) => WEEKDAYS[weekday - 1] === parts.weekday && fromMinute <= minute && minute < toMinute);
 }
 
-/** @type {Schedule} */
-let known = { timeZone: '', hours: [] };
+/** @type {(client: import('../raftogram.js').Client, options: import('../raftogram.js').CallOptions) => Promise<Settings>} */
+export async function loadSettings(client, options) {
+  const { settings } = await client.call('GetNotifications', {}, options);
+  session.notifications = settings ?? { isMailOff: false, timeZone: '', hours: [] };
+  return session.notifications;
+}
+
+/** @type {(now: Settings, change: {before: Settings, after: Settings}) => Settings} Takes only the fields and the days that were changed. */
+export function withChange(now, { before, after }) {
+  /** @type {<Value>(read: (settings: Settings) => Value) => Value} */
+  const merged = (read) => read(isEqual(read(before), read(after)) ? now : after);
+  const byDay = WEEKDAYS.flatMap((_, i) => merged(({ hours }) => joinAtMidnight(hours).filter(({ weekday }) => weekday === i + 1)));
+  const isSwitched = [now.hours, before.hours, after.hours, byDay].some(({ length }) => length === 0); // no hours mean all hours
+  return {
+    isMailOff: merged(({ isMailOff }) => isMailOff),
+    timeZone: merged(({ timeZone }) => timeZone) || after.timeZone,
+    hours: isSwitched ? merged(({ hours }) => hours) : splitAtMidnight(byDay),
+  };
+}
 
 /**
  * Asks the cluster, because the hours may have been changed on another device.
@@ -31,10 +51,9 @@ let known = { timeZone: '', hours: [] };
  */
 export async function isOutsideHours(client) {
   if (!client.hello?.hasAccounts) return false;
-  const response = await client.call('GetNotifications', {}, { timeoutMs: ASK_MS }).catch(() => null);
-  if (response) known = response.settings ?? { timeZone: '', hours: [] };
+  const known = await loadSettings(client, { timeoutMs: ASK_MS }).catch(() => session.notifications);
   try {
-    return !isWithinHours(known, new Date());
+    return known !== null && !isWithinHours(known, new Date());
   } catch {
     return false; // this browser does not know the zone
   }

@@ -1,9 +1,11 @@
 // The account's settings for mail about missed messages, and its hours.
 import { make } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe, field, form } from '../lib/forms.js';
-import { joinAtMidnight, splitAtMidnight } from './hours.js';
+import { joinAtMidnight, loadSettings, splitAtMidnight, withChange } from './hours.js';
 import { section } from '../lib/tabbed_dialog.js';
-import { whenConnected } from '../lib/connection.js';
+import { QUEUED, promptly, whenConnected } from '../lib/connection.js';
+import { actions } from '../store/actions.js';
+import { session } from '../store/state.js';
 
 /** @typedef {import('./hours.js').Hours} Hours */
 /** @typedef {{client: import('../raftogram.js').Client, user: import('../raftogram.js').User, hasMail: boolean}} Options */
@@ -69,7 +71,7 @@ function zoneChoice(saved) {
  * @param {Options} options
  * @param {{isMailOff: boolean, timeZone: string, hours: Hours[]}} settings
  */
-function settingsForm({ client, user, hasMail }, { isMailOff, timeZone, hours }) {
+function settingsForm({ user, hasMail }, { isMailOff, timeZone, hours }) {
   const wantsMail = checkbox('notify-mail', 'Mail me mentions and direct messages that I have missed', !isMailOff);
   const hasHours = checkbox('hours-on', 'Notify me only during these hours', hours.length > 0);
   const spans = joinAtMidnight(hours);
@@ -87,11 +89,16 @@ function settingsForm({ client, user, hasMail }, { isMailOff, timeZone, hours })
   };
   hasHours.box.addEventListener('change', follow);
   follow();
+  const chosen = () => ({
+    isMailOff: !wantsMail.box.checked, timeZone: zone.control.value, hours: hasHours.box.checked ? splitAtMidnight(rows.flatMap(({ read }) => read())) : [],
+  });
+  let before = chosen();
   const action = async () => {
-    const chosen = hasHours.box.checked ? splitAtMidnight(rows.flatMap(({ read }) => read())) : [];
-    if (hasHours.box.checked && chosen.length === 0) throw new Error('Choose a day. For no notifications at all, set “Do not disturb” in your profile.');
-    await client.call('SetNotifications', { settings: { isMailOff: !wantsMail.box.checked, timeZone: zone.control.value, hours: chosen } }, CALL_OPTIONS);
-    return 'Saved.';
+    const after = chosen();
+    if (hasHours.box.checked && after.hours.length === 0) throw new Error('Choose a day. For no notifications at all, set “Do not disturb” in your profile.');
+    const isStored = await actions.append('notifications', { before, after });
+    before = after;
+    return isStored ? 'Saved.' : QUEUED;
   };
   return form({ id: 'notifications-form', submit: 'Save', action },
     hasMail ? section('Mail', user.isEmailConfirmed ? `Sent to ${user.email} when messages stay unread.` : 'Confirm your address under “Login”. Until then, you get no such mail.', wantsMail.element) : null,
@@ -105,8 +112,9 @@ function settingsForm({ client, user, hasMail }, { isMailOff, timeZone, hours })
  */
 export function notificationsTab(options, show) {
   const status = make('p', { class: 'part-note' }, 'Loading…');
-  whenConnected(status, () => options.client.call('GetNotifications', {}, CALL_OPTIONS)).then(
-    ({ settings }) => show([settingsForm(options, settings ?? { isMailOff: false, timeZone: '', hours: [] })]),
+  const load = () => loadSettings(options.client, CALL_OPTIONS);
+  promptly(load).then(() => session.notifications ?? whenConnected(status, load)).then(
+    (settings) => show([settingsForm(options, actions.all('notifications').reduce((now, { args }) => withChange(now, args), settings))]),
     (error) => show([make('p', { class: 'part-news', role: 'alert' }, `Your settings could not be loaded. ${describe(error)}`)]));
   return [status];
 }

@@ -5,6 +5,7 @@ import { organization } from './organization.js';
 import { SIDE_PIXELS, loadImage } from '../people/square.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { whenConnected } from '../lib/connection.js';
+import { held } from '../lib/held_calls.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 
@@ -44,7 +45,7 @@ async function logoOf(file) {
  * @param {{name: string} | {logo: string}} change
  */
 async function save(client, change) {
-  const { name, logoUrl } = await client.call('GetOrganization', {}, CALL_OPTIONS);
+  const { name, logoUrl } = await held('SetOrganization', () => client.call('GetOrganization', {}, CALL_OPTIONS));
   const logo = logoUrl && 'name' in change ? (await client.call('GetLogo', {}, CALL_OPTIONS)).image : '';
   const saved = await client.call('SetOrganization', { name, logo, ...change }, CALL_OPTIONS);
   organization.learn(saved);

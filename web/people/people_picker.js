@@ -4,6 +4,7 @@ import { icon, make, setText } from '../lib/dom.js';
 import { button, field, input } from '../lib/forms.js';
 import { nameElement } from './names.js';
 import { PeopleSearch } from './people_search.js';
+import { session } from '../store/state.js';
 
 export class PeoplePicker {
   /** @type {Set<string>} */
@@ -19,13 +20,13 @@ export class PeoplePicker {
   element = make('div', { class: 'people-picker' }, this.#chips, this.#note);
 
   /**
-   * @param {{hasAccounts: boolean, max: number, chosen?: string[], present?: Map<string, string>}} options
+   * @param {{max: number, chosen?: string[], present?: Map<string, string>}} options
    *   `present` has those who cannot be chosen, each with a label
    */
-  constructor({ hasAccounts, max, chosen = [], present = new Map() }) {
+  constructor({ max, chosen = [], present = new Map() }) {
     this.#chosen = new Set(chosen);
     this.#max = max;
-    if (hasAccounts) {
+    if (session.hello?.hasAccounts) {
       this.#search = new PeopleSearch({
         onChoose: ({ userId }) => { if (!present.has(userId)) this.#toggle(userId); },
         tagsOf: ({ userId }) => {

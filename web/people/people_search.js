@@ -1,5 +1,5 @@
 // A search box over the accounts, with a paged list of the matches.
-import { candidatesFor } from './candidates.js';
+import { candidatesFor, knownAccounts } from './candidates.js';
 import { directory } from './directory.js';
 import { make } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
@@ -46,6 +46,7 @@ export class PeopleSearch {
     this.#onChoose = onChoose;
     this.#list = new PagedList({
       load: (cursor, text) => peoplePage(cursor, text, filter?.read() ?? 'EVERYBODY'),
+      known: filter ? undefined : (text) => knownAccounts(withoutAt(text)),
       rowOf: (user) => {
         const choice = button('', () => onChoose(user), 'row-button');
         choice.append(avatar(user.userId), nameElement(user.userId), make('span', { class: 'tags' }, ...tagsOf(user)));

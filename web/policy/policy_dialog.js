@@ -33,7 +33,7 @@ export function openPolicy({ client, channel, onDone }) {
     ...PRESETS.map(({ title, note }, i) => make('label', {}, radios[i], make('span', { class: 'row-text' }, make('b', {}, title), ' ', make('small', {}, note)))));
   const custom = make('fieldset', { class: 'choices' }, make('legend', {}, 'Everybody can'),
     ...RULES.map((rule, i) => make('label', { class: 'check' }, boxes[i], ACTIONS[rule] + (rule === 'mentioningEveryone' ? ' with @channel or @here' : ''))));
-  const picker = new PeoplePicker({ hasAccounts: client.hello?.hasAccounts === true, max: POSTERS_MAX, chosen: policy?.posterIds });
+  const picker = new PeoplePicker({ max: POSTERS_MAX, chosen: policy?.posterIds });
   const managers = isPrivate ? 'its owner and admins' : 'admins, and its creator unless it is a default channel';
   const posters = make('div', {}, make('p', { class: 'part-note' }, `The channel’s managers (${managers}) and its webhooks are never restricted.`),
     make('details', { class: 'disclosure', open: policy?.posterIds.length ? '' : null }, make('summary', {}, 'Exempt other people'), picker.element));

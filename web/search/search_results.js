@@ -5,7 +5,7 @@ import { catalog } from '../markup/emoji.js';
 import { withEditors } from './search_editors.js';
 import { hitElement } from './search_hit.js';
 import { matchesIn, phrasesOf } from './search_marks.js';
-import { whenConnected } from '../lib/connection.js';
+import { promptly, whenConnected } from '../lib/connection.js';
 
 /** @typedef {import('../raftogram.js').SearchHit} SearchHit */
 /** @typedef {import('./search_editors.js').Hit} Hit */
@@ -118,7 +118,7 @@ export class SearchResults {
   async #search(params) {
     const { signal } = this.#closing;
     const found = await this.#client.call('SearchMessages', { ...this.#params, ...params }, { retry: true, signal });
-    if (found.hits.some((/** @type {SearchHit} */ { text }) => EMOJI_CODE.test(text))) await catalog.load();
+    if (found.hits.some((/** @type {SearchHit} */ { text }) => EMOJI_CODE.test(text))) await promptly(() => catalog.load());
     signal.throwIfAborted();
     return { ...found, hits: narrowed(found.hits, this.#params) };
   }

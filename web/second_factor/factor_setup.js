@@ -3,6 +3,7 @@ import { codeInput, withCause } from './code_step.js';
 import { make } from '../lib/dom.js';
 import { CALL_OPTIONS, button, copyButton, field, form, passwordField, usernameHint } from '../lib/forms.js';
 import { memory } from '../lib/memory.js';
+import { imported } from '../lib/download.js';
 
 /**
  * @typedef {object} Setup
@@ -43,7 +44,7 @@ function showRecoveryCodes({ userId, onDone, show }, codes) {
  * @param {{secret: string, uri: string}} begun
  */
 async function showSecret(setup, begun) {
-  const picture = await import('./qr_code.js').then(({ drawQrCode }) => drawQrCode(begun.uri), () => null);
+  const picture = await imported(() => import('./qr_code.js')).then(({ drawQrCode }) => drawQrCode(begun.uri), () => null);
   const key = make('span', { id: 'factor-secret', translate: 'no' }, begun.secret.replace(/.{4}(?=.)/g, '$& '));
   const code = codeInput('factor-code');
   const action = async () => {

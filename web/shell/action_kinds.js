@@ -8,7 +8,12 @@ import { directory } from '../people/directory.js';
 import { readInbox } from '../attention/inbox_marks.js';
 import { actions } from '../store/actions.js';
 import { watch } from '../store/effects.js';
-import { place, slices, tab } from '../store/state.js';
+import { place, session, slices, tab } from '../store/state.js';
+import { changeMembers, leaveForGood, setTopic } from './shared_changes.js';
+import { UNHELD } from '../lib/held_calls.js';
+import { isProvisional, realChannel } from '../people/new_directs.js';
+import { loadSettings, withChange } from '../notifications/hours.js';
+import { nameText } from '../people/names.js';
 
 /** @typedef {import('../app.js').Parts} Parts */
 /** @typedef {import('../store/actions.js').Action} Action */
@@ -41,12 +46,33 @@ function readKnownInbox({ client, attention }, { untilMs, ends }) {
   });
 }
 
+/** @type {(method: 'SetProfile' | 'SetAvatar') => Send} */
+const changeProfile = (method) => async ({ client, people }, params) => {
+  directory.learn([(await client.call(method, params, UNHELD)).user]);
+  people.renamed();
+};
+
 /** @type {Record<string, {failure: (args: any) => string, send: Send}>} An empty failure is not reported. */
 const KINDS = {
   save: { failure: () => 'Your saved messages were not changed', send: ({ attention }, { value }, { key }) => attention.prefer(key, value) },
   theme: { failure: () => 'The theme was not stored', send: ({ attention }, { theme }) => attention.prefer('web.theme', theme) },
   arrange: { failure: () => 'Your sidebar was not changed', send: ({ sidebar }, steps) => sidebar.arranger.store(steps) },
-  listed: { failure: ({ isListed }) => (isListed ? 'You have not joined the channel' : 'You have not left the conversation'), send: setListed },
+  listed: {
+    failure: ({ isListed }) => (isListed ? 'You have not joined the channel' : 'You have not left the conversation'),
+    send: (parts, args, action) => (args.isForGood ? leaveForGood : setListed)(parts, args, action),
+  },
+  topic: { failure: ({ topic }) => (topic ? `The topic “${topic}” was not set` : 'The topic was not removed'), send: setTopic },
+  members: { failure: ({ userIds, isAdded }) => (isAdded ? 'Nobody was added to the channel' : `${nameText(userIds[0])} was not removed`), send: changeMembers },
+  name: { failure: () => 'Your name was not changed', send: changeProfile('SetProfile') },
+  picture: { failure: () => 'Your picture was not changed', send: changeProfile('SetAvatar') },
+  notifications: {
+    failure: () => 'Your notification settings were not changed',
+    async send({ client }, change) {
+      const settings = withChange(await loadSettings(client, CALL_OPTIONS), change);
+      await client.call('SetNotifications', { settings }, CALL_OPTIONS);
+      session.notifications = settings;
+    },
+  },
   level: {
     failure: () => 'A conversation’s notifications were not changed',
     send: ({ attention }, { channelId, level }) => attention.keepSettings(channelId, { level }).then(() => slices.levels.set(channelId, level)),
@@ -81,10 +107,15 @@ const KINDS = {
 };
 
 /** @type {(parts: Parts, action: Action) => Promise<unknown>} A kind of a later release is dropped. */
-const send = async (parts, action) => KINDS[action.kind]?.send(parts, action.args, action).catch((error) => {
-  if (!movedTo(error) || action.kind === 'listed') throw error; // leaving a private channel needs a confirmation
-  return KINDS[action.kind].send(parts, { ...action.args, channelId: movedTo(error) }, action);
-});
+async function send(parts, action) {
+  const { kind, args } = action;
+  const sendTo = (/** @type {string} */ channelId) => KINDS[kind]?.send(parts, { ...args, channelId }, action);
+  if (isProvisional(args.channelId)) return sendTo((await realChannel(parts.client, args.channelId)).channelId);
+  return KINDS[kind]?.send(parts, args, action).catch((error) => {
+    if (!movedTo(error) || ['listed', 'members'].includes(kind)) throw error; // in a private channel these need a confirmation
+    return sendTo(movedTo(error));
+  });
+}
 
 /** @param {Parts} parts */
 export function startActions(parts) {

@@ -24,6 +24,9 @@ export function isTransient(error) {
   return isPassing(error) && error.code !== Status.RESOURCE_EXHAUSTED && error.reason !== 'MEMBER_TOO_OLD';
 }
 
+/** @param {any} error Whether no node, or no quorum, has responded. */
+export const isUnreachable = (error) => ['NOT_CONNECTED', 'CONNECTION_LOST', 'TIMEOUT', 'NO_QUORUM', 'COMMIT_UNKNOWN'].includes(error.reason);
+
 /** @param {{kind: string, key: string}} action */
 const slotOf = ({ kind, key }) => `${kind} ${key}`;
 
@@ -39,6 +42,9 @@ export class Actions {
   start(host) { this.#host = host; }
 
   get size() { return this.#pending.size; }
+
+  /** Those that the user would miss after a logout. */
+  get deferredCount() { return this.#pending.values().filter(({ kind, isDeferred }) => isDeferred && kind !== 'read').length; }
 
   /** @type {(kind: string, key: string) => Action | undefined} */
   get(kind, key) { return this.#pending.get(slotOf({ kind, key })); }
@@ -72,6 +78,9 @@ export class Actions {
       this.#callers.delete(action.id);
     });
   }
+
+  /** @type {(kind: string, args: object) => Promise<boolean>} As submit(), for a change that builds on the earlier ones. */
+  append(kind, args) { return this.submit(kind, newClientMessageId(), args); }
 
   /** Takes over what is stored, also by tabs that have closed, and sends it if that is possible. */
   resume() {

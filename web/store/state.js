@@ -11,6 +11,8 @@ export const session = store.record({ name: 'session', isPersisted: true }, {
   hello: /** @type {Record<string, unknown> | null} */ (null),
   organization: /** @type {{name: string, logoUrl: string} | null} */ (null),
   appIds: /** @type {string[]} */ ([]), // for a guest, whom GetUsers does not tell who is a bot
+  notifications: /** @type {import('../notifications/hours.js').Settings | null} */ (null),
+  hasMail: false,
   inboxUnread: 0,
   inboxBesideDirects: 0, // the unread items that no direct conversation counts
   threadsUnread: 0,
@@ -61,6 +63,7 @@ export const tab = store.record({ name: 'tab', isPersisted: false }, {
   confirmations: 0, // how often
   isSwept: false, // every page of the channel list has arrived
   isListed: false, // the same, since the watch last connected
+  provisionalIds: /** @type {string[]} */ ([]), // see people/new_directs.js
   pushNote: '', // whether notifications arrive with the tab closed
   hasPreferences: false, // from a node
   connection: { shown: 'starting', level: 'wait', sign: 'Connecting…', line: 'Connecting…', detail: '' },

@@ -1,7 +1,10 @@
 // The queue of actions, without a browser.
 import assert from 'node:assert/strict';
+import { readFileSync, readdirSync } from 'node:fs';
 import { test } from 'node:test';
 import { ACTIONS_MAX, Actions } from '../../../web/store/actions.js';
+import { LABELS, holdCalls } from '../../../web/lib/held_calls.js';
+import { withChange } from '../../../web/notifications/hours.js';
 
 function tabOf(storage = { actions: [], clusterId: 'one' }) {
   const tab = { storage, isUp: false, sent: [], refused: [], errors: [], queue: new Actions() };
@@ -48,4 +51,35 @@ test('an action that times out is deferred and repeated', async (t) => {
   assert.equal(await tab.queue.submit('save', 'a', 1), false);
   await new Promise(setImmediate);
   assert.deepEqual([tab.sent, tab.refused], [[1], []]);
+});
+
+test('every write of the web UI is queued, held, or made in the background', () => {
+  const read = (path) => readFileSync(new URL(`../../../web/${path}`, import.meta.url), 'utf8');
+  const reads = /const READS = .*?\]/s.exec(read('raftogram.js'))[0];
+  const methods = readdirSync(new URL('../../../web', import.meta.url), { recursive: true }).filter((path) => path.endsWith('.js'))
+    .flatMap((path) => [...read(path).matchAll(/(?:call\(|\(client, )'([A-Z][a-z]\w+)'/g)].map(([, method]) => method));
+  const queued = 'FollowThread JoinChannel LeaveChannel MarkRead OpenDirect SetChannelSettings SetNotifications SetPinned SetPreference SetStatus SetTopic';
+  const background = 'DiscardUpload GetPushKey Logout RegisterPush RenewSession SendSignal UnregisterPush';
+  assert.deepEqual(new Set(methods.filter((method) => !reads.includes(`'${method}'`) && !LABELS.has(method))), new Set(`${queued} ${background}`.split(' ')));
+});
+
+test('a held call whose response is lost is repeated only if it has an id', async () => {
+  const made = [];
+  const call = async (method) => {
+    if (!LABELS.has(method) || made.push(method) === 3) return;
+    throw Object.assign(new Error('lost'), { reason: 'CONNECTION_LOST', outcomeUnknown: true });
+  };
+  const client = { call, on() {}, slackMs: 0 };
+  holdCalls(client, () => ({ show() {}, begin() {}, end() {} }));
+  await assert.rejects(client.call('CreatePrivateChannel'), /lost/);
+  await client.call('PressButton');
+  assert.deepEqual(made, ['CreatePrivateChannel', 'PressButton', 'PressButton']);
+});
+
+test('late notification settings replace only the fields and days that were changed', () => {
+  const settings = (ends, more) => ({ isMailOff: false, timeZone: 'UTC', hours: ends.map((toMinute, i) => ({ weekday: i + 1, fromMinute: 60, toMinute })), ...more });
+  const [before, elsewhere] = [settings([600, 600]), { isMailOff: true, timeZone: 'Asia/Tokyo' }];
+  assert.deepEqual(withChange(settings([600, 900], elsewhere), { before, after: settings([700, 600]) }), settings([700, 900], elsewhere));
+  assert.deepEqual(withChange(settings([]), { before, after: settings([600, 600], elsewhere) }), settings([], elsewhere));
+  assert.deepEqual(withChange(settings([600, 600, 600]), { before, after: settings([]) }), settings([]));
 });

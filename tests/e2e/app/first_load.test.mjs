@@ -110,6 +110,24 @@ for (const [kind, options] of [['with', {}], ['without', WITHOUT_WORKER]]) {
   });
 }
 
+for (const [kind, options] of [['with', {}], ['without', WITHOUT_WORKER]]) {
+  test(`a part opens although each of its downloads breaks off midway, ${kind} a service worker`, async (t) => {
+    const [balancer, context] = await Promise.all([startBalancer(t), newContext(t, options)]);
+    const page = await visit(browser, balancer.url, { context, name: 'Ann' });
+    await connected(page);
+    if (kind === 'with') await page.waitForFunction(() => navigator.serviceWorker.controller);
+    const requests = new Map();
+    balancer.gate = ({ url }, response) => {
+      requests.set(url, (requests.get(url) ?? 0) + 1);
+      if (requests.get(url) === 2) return false; // so the import itself must find it in a cache
+      response.writeHead(200, { 'content-type': url.endsWith('.css') ? 'text/css' : 'text/javascript', 'content-length': 1000 }).write('/* half', () => response.destroy());
+      return true;
+    };
+    await page.dispatchEvent('#new-channel-button', 'click');
+    await page.locator('dialog[open]').waitFor();
+  });
+}
+
 test('an open tab keeps its parts over an upgrade, and offers the new version', async (t) => {
   const [balancer, context] = await Promise.all([startBalancer(t), newContext(t)]);
   const page = await visit(browser, balancer.url, { context, name: 'Ann' });

@@ -1,6 +1,7 @@
 // A phone's alerts, its way back, and what is done or opened without a connection.
 // Long: it goes through every action and view, and reconnects for each view.
 import assert from 'node:assert/strict';
+import { fileURLToPath } from 'node:url';
 import { test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
 import { say, shot } from '../lib/browser.mjs';
@@ -8,6 +9,8 @@ import { PHONE } from '../lib/demo.mjs';
 import { openDetails } from '../lib/details.mjs';
 import { RETRY, office, press, see } from '../lib/office.mjs';
 import { fromAccountMenu, searchMessages } from '../lib/sidebar.mjs';
+
+const PHOTO = fileURLToPath(new URL('../../../web/push/icon-192.png', import.meta.url));
 
 const scene = office();
 const ask = (method, params = {}) => scene.ann.call(method, params, RETRY);
@@ -37,7 +40,7 @@ async function open(address, viewport) {
     const server = socket.connectToServer();
     sockets.push(server, socket);
     // Playwright would also forward to a closed socket, which the browser logs as an error.
-    socket.onMessage((frame) => sockets.includes(server) && server.send(frame));
+    socket.onMessage((frame) => sockets.includes(server) && !page.isSilent && server.send(frame));
   });
   page.cut = async () => {
     isCut = true;
@@ -47,6 +50,7 @@ async function open(address, viewport) {
   };
   page.reconnect = () => {
     isCut = false;
+    page.isSilent = false;
     return page.evaluate(() => window.dispatchEvent(new Event('online')));
   };
   await page.goto(scene.team.url + address);
@@ -174,14 +178,162 @@ test('what is done or opened without a connection ends as it would have with one
     await page.reconnect();
     await see(page, selector, text);
   }
+});
 
-  await page.keyboard.press('Escape');
+const channelOf = async (channelId, client = scene.ann) => (await client.call('ListChannels', { prefix: channelId }, RETRY)).channels[0];
+const historyOf = async (channelId, client = scene.ann) => (await client.call('ReadHistory', { channelId, encoding: 'text' }, RETRY)).messages;
+const openAccount = (page, name) => go(page, '').then(() => fromAccountMenu(page, '#name-button')).then(() => page.getByRole('tab', { name }).click());
+
+test('a conversation that is started without a connection gets its first message once, or keeps it and says why not', async () => {
+  const { code } = await scene.root.call('CreateInvite', { roles: ['member'], maxUses: 2 }, RETRY);
+  for (const userId of ['cat', 'dan']) await (await scene.team.register(code, userId)).send({ channelId: 'general', text: `I am ${userId}` });
+  const page = await open('#general', PHONE);
+  await until('the accounts', () => page.evaluate(async () => new Map((await window.importApp()).store.snapshot().users).get('dan')));
   await page.cut();
-  await say(page, '/topic tunnels');
-  await see(page, '#conversation', 'Waiting for a connection');
-  await page.clock.fastForward(60000);
-  await see(page, '#conversation', 'it needs a connection');
-  assert.equal(await page.inputValue('#composer-text'), '/topic tunnels');
+  await say(page, '/dm @dan are you there');
+  await see(page, '#outbox', 'are you there');
+  await go(page, '');
+  await page.click('#new-direct-button');
+  for (const userId of ['cat', 'bob']) await page.click(`#direct-dialog [data-key=${userId}] button`);
+  await shot(page, 'tunnel-picker');
+  await press(page, 'Open conversation');
+  await see(page, '#channel-title-name', 'bob, cat');
+  await page.setInputFiles('#attach-input', PHOTO);
+  await say(page, 'from the tunnel');
+  await page.fill('#composer-text', 'and a draft');
+  await see(page, '#outbox', 'Waiting for a connection');
+  await scene.root.call('SetGuest', { userId: 'ann', isGuest: true }, RETRY); // who shares no channel with dan
+  await scene.root.call('AddChannelMembers', { channelId: 'general', userIds: ['ann', 'cat'] }, RETRY);
+  await page.reload();
+  await see(page, '#outbox', 'from the tunnel');
+  await shot(page, 'tunnel-direct');
+  await page.reconnect();
+  await see(page, '#messages', 'from the tunnel');
+  assert.equal(await page.inputValue('#composer-text'), 'and a draft');
+  const { channelId } = (await ask('OpenDirect', { userIds: ['bob', 'cat'] })).channel;
+  assert.deepEqual((await historyOf(channelId)).map(({ text, files }) => [text, files.length]), [['from the tunnel', 1]]);
+  await go(page, '');
+  await see(page, '#sidebar a', 'bob, cat');
+  assert.equal(await page.locator('#sidebar a', { hasText: 'bob, cat' }).count(), 1);
+  await shot(page, 'tunnel-list');
+  await page.click('#sidebar a:has-text("dan")');
+  await see(page, '#outbox', /are you there[^]*Not sent: /);
+  await shot(page, 'tunnel-refused');
+  await scene.root.call('SetGuest', { userId: 'ann', isGuest: false }, RETRY);
+  await press(page, 'Retry', '#outbox');
+  await see(page, '#messages', 'are you there');
+});
+
+test('settings and shared changes outlast the app, and spare what was changed meanwhile', async () => {
+  const create = async (name) => (await ask('CreatePrivateChannel', { name, memberIds: ['bob'] })).channel.channelId;
+  const [team, contested, left, deserted] = await Promise.all(['team', 'contested', 'left', 'deserted'].map(create));
+  const membersOf = async (channelId, client = scene.ann) => (await client.call('ListChannelMembers', { channelId }, RETRY)).members.map(({ userId }) => userId).join();
+  const page = await open(`#${team}`, PHONE);
+  const command = async (channelId, text, confirmation) => {
+    await go(page, channelId);
+    await say(page, text);
+    if (confirmation) await press(page, confirmation, '#confirm-dialog');
+    await page.waitForFunction(() => document.getElementById('composer-text').value === '');
+  };
+  await openDetails(page, 'Members');
+  await see(page, '.members', 'bob');
+  await page.cut();
+  await press(page, 'Remove: bob');
+  await press(page, 'Remove', '#confirm-dialog');
+  await see(page, '#details-dialog', 'bob will be removed');
+  await shot(page, 'tunnel-members');
+  for (const channelId of [contested, team]) {
+    await command(channelId, '/topic mine');
+    await command(channelId, '/invite @cat', 'Add');
+  }
+  await command(team, '/topic my second');
+  assert.equal(await page.textContent('#channel-subtitle'), 'my second');
+  await command(left, 'goodbye');
+  for (const channelId of [left, deserted]) await command(channelId, '/leave', 'Leave');
+  await openAccount(page, 'Profile');
+  await page.fill('#profile-name', 'Ann Lee');
+  await press(page, 'Save name');
+  await page.setInputFiles('#picture-file', PHOTO);
+  await page.click('dialog:has(canvas) [type=submit]');
+  await page.getByRole('tab', { name: 'Notifications' }).click();
+  await page.check('#hours-on');
+  await press(page, 'Save', '#notifications-form');
+  await see(page, '#notifications-form', 'once you are connected');
+
+  await ask('SetNotifications', { settings: { isMailOff: true } });
+  await scene.bob.call('SetTopic', { channelId: contested, topic: 'newer' }, RETRY);
+  await scene.bob.call('AddChannelMembers', { channelId: contested, userIds: ['cat'] }, RETRY);
+  await ask('SetChannelOwner', { channelId: contested, userId: 'bob' });
+  await scene.bob.call('RemoveChannelMember', { channelId: contested, userId: 'cat' }, RETRY);
+  await scene.bob.call('RemoveChannelMember', { channelId: deserted }, RETRY);
+  await page.reload();
+  await page.reconnect();
+  await until('the last change', async () => (await ask('GetNotifications')).settings.hours.length === 5);
+  const { user } = await ask('WhoAmI');
+  assert.deepEqual([user.displayName, user.avatarUrl !== '', (await ask('GetNotifications')).settings.isMailOff], ['Ann Lee', true, true]);
+  assert.deepEqual([(await channelOf(team)).topic, (await channelOf(contested)).topic], ['my second', 'newer']);
+  assert.deepEqual(await Promise.all([membersOf(team), membersOf(contested), membersOf(left, scene.bob), membersOf(deserted)]), ['ann,cat', 'ann,bob', 'bob', 'ann']);
+  assert.ok((await historyOf(left, scene.bob)).some(({ text }) => text === 'goodbye'));
+  await see(page, '#sidebar-note', /“mine” was not set.*cat has left or been removed.*last member/);
+  await shot(page, 'tunnel-conflicts');
+});
+
+test('any other call waits visibly, can be cancelled, runs once, and is reported if the app ends', async () => {
+  await scene.root.call('CreateBot', { userId: 'robot', roles: ['member'] }, RETRY);
+  await scene.root.call('SetCommands', { botId: 'robot', commands: [{ name: 'deploy' }] }, RETRY);
+  const page = await open('', PHONE);
+  await page.click('#new-channel-button');
+  await page.fill('#channel-name', 'tunnel');
+  await page.cut();
+  await page.click('#channel-submit');
+  await see(page, '#held-dialog', 'Creating a channel');
+  await shot(page, 'tunnel-held');
+  await press(page, 'Cancel', '#held-dialog');
+  await see(page, 'dialog[open]', 'It was not created: it was cancelled');
+  await page.fill('#channel-name', 'bridge');
+  await page.click('#channel-submit');
+  await page.clock.fastForward(120000);
+  await page.reconnect();
+  await see(page, '#channel-title-name', 'bridge');
+  assert.equal(await channelOf('tunnel'), undefined);
+
+  await page.cut();
+  await say(page, '/deploy now');
+  await page.keyboard.press('Enter');
+  await see(page, '#send-alerts', 'waiting for a connection');
+  await shot(page, 'tunnel-command');
+  await page.clock.fastForward(120000);
+  await page.reconnect();
+  await see(page, '#conversation', 'Waiting for robot');
+  assert.equal((await historyOf((await ask('OpenDirect', { userIds: ['robot'] })).channel.channelId)).length, 1);
+
+  const { token } = await scene.root.call('CreateToken', { userId: 'robot', name: 'test' }, RETRY);
+  const body = JSON.stringify({ channelId: 'bridge', text: 'Deploy?', buttons: [{ actionId: 'yes', label: 'Approve' }] });
+  await fetch(`${scene.team.url}raftogram.v1.Messenger/SendMessage`, { method: 'POST', body, headers: { 'content-type': 'application/json', authorization: `Bearer ${token}` } });
+  await see(page, '.bot-buttons');
+  await page.cut();
+  await press(page, 'Approve');
+  await see(page, '#send-alerts', 'Pressing a button');
+  const other = await page.context().newPage(); // must not take the call for one of an ended tab
+  await other.goto(scene.team.url);
+  await see(other, link('bridge'));
+  await page.clock.fastForward(20000);
+  await other.close();
+  await page.reconnect();
+  await see(page, '.bot-progress', 'robot');
+
+  await openAccount(page, 'Login');
+  page.isSilent = true; // the connection still seems open
+  for (const id of ['current', 'new']) await page.fill(`#password-${id}`, 'top secret words');
+  await page.clock.fastForward(1000);
+  await press(page, 'Change password');
+  await page.clock.fastForward(4000);
+  await see(page, '#held-dialog', 'Changing your password');
+  assert.doesNotMatch(await page.evaluate(() => JSON.stringify([localStorage, sessionStorage])), /top secret/);
+  await page.cut();
+  await page.reload();
+  await see(page, '#send-alerts', 'Changing your password did not happen');
+  await shot(page, 'tunnel-ended');
 });
 
 test('a part that is not loaded yet opens once the network is back', async () => {
@@ -190,8 +342,8 @@ test('a part that is not loaded yet opens once the network is back', async () =>
   await page.cut();
   await page.route('**/static-*/**', (route) => route.abort());
   await page.dispatchEvent('#threads-button', 'click');
-  await see(page, '#load-wait');
   await page.clock.resume();
+  await see(page, '#load-wait');
   await see(page, '#banner');
   await page.unrouteAll();
   await page.reconnect();

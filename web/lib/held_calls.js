@@ -1,0 +1,110 @@
+// Holds the calls that cannot be queued until a node responds, and then makes them once. Their arguments stay in memory.
+// docs/design/web-actions.md has the rules.
+import { Status } from '../raftogram.js';
+import { DEFER_MS, isUnreachable } from '../store/actions.js';
+import { session, tab } from '../store/state.js';
+import { CALL_OPTIONS } from './forms.js';
+
+/** @typedef {import('../raftogram.js').Client} Client */
+/**
+ * @typedef {object} Notice
+ * @property {() => void} show
+ * @property {() => void} begin the call can no longer be cancelled
+ * @property {(error?: any) => void} end
+ */
+/** @typedef {(call: {label: string, isOfBot: boolean, isAnonymous: boolean, cancel: () => void}) => Notice} Notify */
+
+/** For callers that repeat a call themselves. */
+export const UNHELD = { ...CALL_OPTIONS, isUnheld: true };
+
+const PROVEN_MS = 250; // a response that recent stands in for the probe
+const PAUSE_MS = 1000;
+const OF_BOTS = ['RunCommand', 'PressButton']; // their ids make them repeatable
+const ANONYMOUS = ['Login', 'Register', 'RequestPasswordReset', 'ConfirmEmail'];
+
+/** By method. */
+export const LABELS = new Map(Object.entries({
+  'Creating a channel': 'CreateChannel CreatePrivateChannel',
+  'Changing a channel': 'UpdateChannel SetChannelPolicy SetChannelDefault SetChannelOwner ArchiveChannel MakeChannelPrivate',
+  'Removing messages': 'PurgeChannel',
+  'Deleting a channel': 'TrashChannel DeleteChannel',
+  'Restoring a channel': 'RestoreChannel',
+  'Changing an account': 'SetRoles SetGuest SetAvatar LinkIdentity ConnectIdentity AddChannelMembers RemoveChannelMember',
+  'Disabling or enabling an account': 'SetDisabled',
+  'Erasing an account': 'EraseUser',
+  'Changing your password': 'ChangePassword RequestPasswordReset',
+  'Changing your email address': 'SetEmail ConfirmEmail',
+  'Changing a second factor': 'BeginTotp ConfirmTotp RemoveTotp',
+  'Logging in': 'Login Register',
+  'Creating an invite': 'CreateInvite',
+  'Creating a token': 'CreateToken',
+  'Revoking access': 'RevokeToken',
+  'Changing a webhook': 'CreateIncomingHook CreateOutgoingHook AdoptHook DeleteHook',
+  'Setting up a bot': 'CreateBot SetCommands',
+  'Changing a group': 'SetGroup DeleteGroup',
+  'Changing the organization': 'SetOrganization',
+  'Taking a backup': 'TakeBackup',
+  'Finalizing the upgrade': 'FinalizeUpgrade',
+  'Sending a test': 'TestMail TestPush',
+  'Running a command': 'RunCommand',
+  'Pressing a button': 'PressButton',
+}).flatMap(([label, methods]) => methods.split(' ').map((method) => [method, label])));
+
+/** @type {{client: Client, notify: Notify} | undefined} */
+let host;
+let respondedAtMs = -Infinity;
+
+/**
+ * Runs `attempt` once a node responds, and again if it surely had no effect. A read that prepares a write runs under that
+ * write's `method`.
+ * @template Result
+ * @param {string} method
+ * @param {() => Promise<Result>} attempt
+ * @returns {Promise<Result>}
+ */
+export async function held(method, attempt) {
+  if (!host) return attempt();
+  const { client, notify } = host;
+  const [isOfBot, isAnonymous] = [OF_BOTS.includes(method), ANONYMOUS.includes(method) || tab.isLocked || !session.identity];
+  const controller = new AbortController();
+  const notice = notify({ label: LABELS.get(method) ?? '', isOfBot, isAnonymous, cancel: () => controller.abort() });
+  /** @type {any} */
+  let doubt;
+  const isDown = isAnonymous ? tab.connection.shown === 'lost' : !tab.isConnected;
+  for (let mustProbe = isDown || (!isAnonymous && performance.now() - respondedAtMs > PROVEN_MS); ; mustProbe = true) {
+    const timer = setTimeout(notice.show, isDown ? 0 : DEFER_MS + client.slackMs);
+    if (mustProbe) await probe(client, isAnonymous, controller.signal);
+    clearTimeout(timer);
+    try {
+      notice.begin();
+      if (controller.signal.aborted) throw doubt ?? Object.assign(new Error('cancelled'), { code: Status.CANCELLED, reason: 'CANCELLED' });
+      const result = await attempt();
+      notice.end();
+      return result;
+    } catch (/** @type {any} */ error) {
+      if (controller.signal.aborted || !isUnreachable(error) || (error.outcomeUnknown && !isOfBot)) {
+        notice.end(error);
+        throw error;
+      }
+      if (error.outcomeUnknown) doubt = error;
+      notice.show();
+      await new Promise((done) => { setTimeout(done, PAUSE_MS); });
+    }
+  }
+}
+
+/** @type {(client: Client, isAnonymous: boolean, signal: AbortSignal) => Promise<void>} In a tunnel, a connection still seems open. */
+async function probe(client, isAnonymous, signal) {
+  const options = { ...CALL_OPTIONS, signal };
+  const read = () => (isAnonymous ? client.call('GetLoginOptions', {}, options) : client.call('ListChannels', { limit: 1 }, options));
+  while (await read().then(() => false, isUnreachable));
+}
+
+/** @type {(client: Client, notify: Notify) => void} Makes `client.call` hold the methods of LABELS. */
+export function holdCalls(client, notify) {
+  const call = /** @type {(method: string, params?: object, options?: any) => Promise<any>} */ (client.call.bind(client));
+  host = { client, notify };
+  client.on(/** @type {any} */ ('received'), () => { respondedAtMs = performance.now(); });
+  client.call = /** @type {typeof call} */ (method, params, options) =>
+    (LABELS.has(method) && !options?.isUnheld ? held(method, () => call(method, params, options)) : call(method, params, options));
+}

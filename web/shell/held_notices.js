@@ -1,0 +1,94 @@
+// Shows that a call of lib/held_calls.js waits, and reports those whose tab has ended meanwhile.
+import { newClientMessageId } from '../raftogram.js';
+import { alertWith } from '../compose/send_alerts.js';
+import { WAITING } from '../lib/connection.js';
+import { make } from '../lib/dom.js';
+import { explain } from '../lib/format.js';
+import { button } from '../lib/forms.js';
+import { holdCalls } from '../lib/held_calls.js';
+import { memory } from '../lib/memory.js';
+import { watch } from '../store/effects.js';
+import { tab } from '../store/state.js';
+
+/** @typedef {{id: string, label: string, isSent?: boolean}} Note all that is stored of a call */
+
+const NOTES_MAX = 50;
+const REPLY_MS = 1500; // for other tabs to name their calls
+
+/** @type {Set<string>} the notes that are known to have a tab */
+const claimed = new Set();
+/** @type {Set<string>} */
+const own = new Set();
+const tabs = new BroadcastChannel('raftogram.held');
+/** @type {() => Note[]} */
+const notes = () => memory.heldCalls;
+
+/**
+ * Modal, so that the form below is still there for the result. The calls of one form share it.
+ * @type {(label: string, cancel: () => void) => HTMLDialogElement}
+ */
+function showDialog(label, cancel) {
+  /** @type {HTMLDialogElement} */
+  const dialog = document.querySelector('#held-dialog[open]') ?? make('dialog', { id: 'held-dialog', 'aria-labelledby': 'held-title', 'aria-describedby': 'held-text' },
+    make('h2', { id: 'held-title' }, WAITING), make('p', { id: 'held-text' }, `${label} continues once it is back. Keep the app open.`),
+    make('menu', {}, make('li', {}, button('Cancel', () => dialog.close()))));
+  dialog.addEventListener('close', () => {
+    dialog.remove();
+    if (!dialog.returnValue) cancel();
+  });
+  dialog.addEventListener('keydown', (event) => event.stopPropagation()); // shortcuts would close the form
+  if (!dialog.open) document.body.appendChild(dialog).showModal();
+  return dialog;
+}
+
+/** @type {import('../lib/held_calls.js').Notify} */
+function notify({ label, isOfBot, isAnonymous, cancel }) {
+  const id = newClientMessageId();
+  /** @type {HTMLElement | undefined} */
+  let element;
+  /** @param {Note[]} note */
+  const store = (...note) => { if (!isAnonymous) memory.heldCalls = [...notes().filter((other) => other.id !== id), ...note].slice(-NOTES_MAX); };
+  own.add(id);
+  store({ id, label });
+  return {
+    show() {
+      if (element?.isConnected) return;
+      element = isOfBot ? alertWith(`${label}: waiting for a connection…`, 'Cancel', cancel) : showDialog(label, cancel);
+      if (isOfBot) element.lastChild?.remove(); // “Dismiss” would be taken for cancelling
+    },
+    begin() {
+      if (element && !isAnonymous && !notes().some((note) => note.id === id)) cancel(); // it was reported while this tab was suspended
+      store({ id, label, isSent: true });
+      if (element instanceof HTMLDialogElement) element.close('begun');
+      element?.remove();
+    },
+    end(error) {
+      own.delete(id);
+      store();
+      if (isOfBot && element && error && error.reason !== 'CANCELLED') alertWith(`${label} did not work: ${explain(error)}.`); // the user may be elsewhere by now
+    },
+  };
+}
+
+async function reportEnded() {
+  const suspects = new Set(notes().map(({ id }) => id).filter((id) => !own.has(id)));
+  if (suspects.size === 0) return;
+  claimed.clear();
+  tabs.postMessage(null);
+  await new Promise((done) => { setTimeout(done, REPLY_MS); });
+  if (tab.isLocked) return;
+  const isEnded = (/** @type {Note} */ { id }) => suspects.has(id) && !claimed.has(id);
+  const texts = notes().filter(isEnded).map(({ label, isSent }) => `${label} ${isSent ? 'may not have happened' : 'did not happen'}: the app was closed before a server responded.`);
+  memory.heldCalls = notes().filter((note) => !isEnded(note));
+  for (const text of new Set(texts)) alertWith(text);
+}
+
+/** @param {import('../app.js').Parts} parts */
+export function startHeldCalls({ client }) {
+  holdCalls(client, notify);
+  tabs.onmessage = ({ data }) => {
+    if (data) claimed.add(data);
+    else for (const id of own) tabs.postMessage(id);
+  };
+  watch(() => [memory.subject, tab.isLocked, tab.isConnected], reportEnded);
+}
