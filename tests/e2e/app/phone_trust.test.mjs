@@ -336,6 +336,19 @@ test('any other call waits visibly, can be cancelled, runs once, and is reported
   await shot(page, 'tunnel-ended');
 });
 
+test('a login waits for the connection too', async () => {
+  const page = await open('', PHONE);
+  await page.evaluate(() => [localStorage, sessionStorage].forEach((storage) => storage.clear()));
+  await page.reload();
+  await page.fill('[autocomplete=username]', 'ann');
+  await page.fill('[type=password]', 'not her password');
+  await page.cut();
+  await page.keyboard.press('Enter');
+  await until('the dialog', () => page.clock.fastForward(5000).then(() => page.isVisible('#held-dialog')));
+  await page.reconnect();
+  await see(page, '.form-error', 'Wrong username or password');
+});
+
 test('a part that is not loaded yet opens once the network is back', async () => {
   const page = await open('#general');
   await page.clock.pauseAt(Date.now() + 3000); // or all parts would load by themselves

@@ -32,7 +32,8 @@ async function openAs(userId, address = '#general', awaited = '#new-direct-butto
     WebSocket.prototype.send = function recorded(frame) {
       const { method, params } = JSON.parse(frame);
       const isCount = method === 'ListChannels' && params.prefix === 'general' && params.limit === 1; // of its members
-      window.called.push(isCount ? 'count' : method);
+      const isCheck = method === 'ListChannels' && params.prefix?.startsWith('pv') && params.limit === 1;
+      window.called.push(isCount ? 'count' : isCheck ? 'check' : method);
       if (method !== window.lost) send.call(this, frame);
     };
     window.Notification = class {
@@ -205,6 +206,8 @@ test('the page polls no list', async () => {
   const called = await bob.evaluate(() => window.called);
   assert.ok(called.filter((method) => method === 'WatchChannels').length <= 2, 'the list, and whether the channel that was left is gone');
   assert.ok(called.filter((method) => method === 'ListChannels').length <= 1, 'only the look-up of the channel in the address');
+  const changes = called.filter((method) => ['SetTopic', 'AddChannelMembers', 'RemoveChannelMember'].includes(method));
+  assert.ok(called.filter((method) => method === 'check').length <= changes.length, 'one look-up before each shared change');
   const seconds = await bob.evaluate(() => performance.now() / 1000);
   assert.ok(called.filter((method) => method === 'count').length <= 5 + seconds / 2, 'a count of members for each visit, or every 2 s');
 });
