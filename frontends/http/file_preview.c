@@ -51,7 +51,7 @@ static void refuse(struct file_preview *self, enum preview_state state)
             &status, DISPATCH_FAILED_PRECONDITION, "NO_PREVIEW", "%s: download the file itself",
             state == PREVIEW_OFF
                 ? "this node makes no previews"
-                : "the file is not a JPEG, PNG or WebP, or it is damaged or too large");
+                : "the file is not an 8-bit JPEG, a PNG or a WebP, or it is damaged or too large");
     } else if (state == PREVIEW_OVERLOADED) {
         dispatch_status_set(&status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED",
                             "too many previews are waiting: try again later");

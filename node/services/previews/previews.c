@@ -26,12 +26,15 @@
 #define USAGE_HALF_LIFE_NS (60 * NS_PER_S)
 #define UNINTERRUPTED_NS (NS_PER_S / 4)
 #define USAGE_LEAD_NS (2 * NS_PER_S)
+#define PREEMPTIBLE_NS (5 * NS_PER_S) /* of a job, from its first preemption */
+#define PROTECTED_PART 4              /* of the decoder's time */
 
 struct preview_job {
     struct preview_entry *entry; /* NULL: unused */
     uint32_t owner;
     bool is_queued;    /* the file is complete, and is not being decoded */
     uint64_t spent_ns; /* in attempts that were preempted */
+    uint64_t due_ns;   /* from when it may be protected; 0: it was never preempted */
     struct buf file;   /* its max_bytes is the file's size; the loader's, and then the decoder's */
 };
 
@@ -41,6 +44,7 @@ struct preview_metrics {
     uint64_t impossible;
     uint64_t interrupted;
     uint64_t preempted;
+    uint64_t protections;
     uint64_t rejected;
     uint64_t cpu_ms;
     uint64_t waiting;
@@ -62,16 +66,19 @@ struct previews {
     struct preview_job jobs[JOBS_MAX];
     uint64_t usage_ns[USAGE_SLOTS]; /* the decoder's time, by the hash of an owner */
     uint64_t usage_period;          /* in half-lives */
+    uint64_t next_protection_ns;
     struct preview_metrics metrics;
 };
 
 /* One run of the decoder. */
 struct attempt {
     struct previews *previews;
+    const struct preview_job *job;
     uint32_t owner;
     uint64_t rank_ns;
     uint64_t begin_ns;
     bool is_preempted;
+    bool is_protected; /* it runs to its end */
 };
 
 /* ---- jobs, with the lock held ---- */
@@ -205,14 +212,23 @@ static uint64_t rank_ns_of(const struct previews *self, const struct preview_tic
     return self->usage_ns[ticket->owner % USAGE_SLOTS] + ticket->entry->job->spent_ns;
 }
 
+/* Steady light callers would otherwise preempt a slow image for ever. */
+static bool may_protect(const struct previews *self, const struct preview_job *job)
+{
+    const uint64_t now_ns = clock_monotonic_ns(clock_system());
+    return job->due_ns != 0 && now_ns >= job->due_ns && now_ns >= self->next_protection_ns;
+}
+
 /* Tickets are ranked, not jobs, so a heavy owner cannot delay an image by asking for it first. */
-static const struct preview_ticket *find_next(const struct previews *self)
+static const struct preview_ticket *find_next(const struct previews *self, bool is_protected)
 {
     const struct preview_ticket *next = NULL;
     LIST_FOR_EACH (link, &self->waiting) {
         const struct preview_ticket *ticket = LIST_ENTRY(link, struct preview_ticket, link);
-        const bool is_queued = ticket->entry->job != NULL && ticket->entry->job->is_queued;
-        if (is_queued && (next == NULL || rank_ns_of(self, ticket) < rank_ns_of(self, next))) {
+        const struct preview_job *job = ticket->entry->job;
+        const bool is_eligible =
+            job != NULL && job->is_queued && (!is_protected || may_protect(self, job));
+        if (is_eligible && (next == NULL || rank_ns_of(self, ticket) < rank_ns_of(self, next))) {
             next = ticket;
         }
     }
@@ -223,7 +239,8 @@ static const struct preview_ticket *find_next(const struct previews *self)
 static bool must_yield(const struct previews *self, const struct attempt *attempt)
 {
     const uint64_t spent_ns = clock_monotonic_ns(clock_system()) - attempt->begin_ns;
-    const struct preview_ticket *next = spent_ns >= UNINTERRUPTED_NS ? find_next(self) : NULL;
+    const struct preview_ticket *next =
+        spent_ns >= UNINTERRUPTED_NS ? find_next(self, false) : NULL;
     return next != NULL && next->owner != attempt->owner &&
            attempt->rank_ns + spent_ns > 2 * rank_ns_of(self, next) + USAGE_LEAD_NS;
 }
@@ -241,7 +258,11 @@ static bool is_cancelled(void *context)
     struct attempt *attempt = context;
     struct previews *self = attempt->previews;
     pthread_mutex_lock(&self->lock);
-    attempt->is_preempted |= must_yield(self, attempt);
+    if (!attempt->is_protected && !attempt->is_preempted && must_yield(self, attempt)) {
+        attempt->is_protected = may_protect(self, attempt->job);
+        attempt->is_preempted = !attempt->is_protected;
+        self->metrics.protections += attempt->is_protected;
+    }
     pthread_mutex_unlock(&self->lock);
     return attempt->is_preempted || is_stopping(self);
 }
@@ -251,11 +272,14 @@ static void decode(struct previews *self, const struct preview_ticket *ticket)
     struct preview_entry *entry = ticket->entry;
     struct preview_job *job = entry->job;
     struct attempt attempt = {.previews = self,
+                              .job = job,
+                              .is_protected = may_protect(self, job),
                               .owner = ticket->owner,
                               .rank_ns = rank_ns_of(self, ticket),
                               .begin_ns = clock_monotonic_ns(clock_system())};
     const struct preview_limit limit = {DECODE_NS_MAX, is_cancelled, &attempt};
     job->is_queued = false;
+    self->metrics.protections += attempt.is_protected;
     entry->references++;
     pthread_mutex_unlock(&self->lock); /* the ticket may end from here on */
     struct preview preview = preview_make(buf_bytes(&job->file), entry->key.side, &limit);
@@ -267,10 +291,16 @@ static void decode(struct previews *self, const struct preview_ticket *ticket)
     self->usage_ns[attempt.owner % USAGE_SLOTS] += spent_ns;
     self->metrics.cpu_ms += (preview.cpu_ns + NS_PER_MS / 2) / NS_PER_MS;
     self->metrics.preempted += attempt.is_preempted;
+    if (attempt.is_protected) {
+        self->next_protection_ns = attempt.begin_ns + PROTECTED_PART * spent_ns;
+    }
     if (!attempt.is_preempted) {
         conclude(self, entry, preview);
     } else if (entry->references > 1) {
         job->spent_ns += spent_ns;
+        if (job->due_ns == 0) {
+            job->due_ns = attempt.begin_ns + spent_ns + PREEMPTIBLE_NS;
+        }
         job->is_queued = true;
     } else {
         end_job(self, job);
@@ -326,7 +356,8 @@ static void *run(void *context)
     while (!is_stopping(self)) {
         const uint64_t now_ns = clock_monotonic_ns(clock_system());
         decay_usage(self, now_ns);
-        const struct preview_ticket *next = find_next(self);
+        const struct preview_ticket *due = find_next(self, true);
+        const struct preview_ticket *next = due != NULL ? due : find_next(self, false);
         if (list_is_empty(&self->waiting) && self->cache.count == 0) {
             pthread_cond_wait(&self->changed, &self->lock);
         } else if (now_ns >= sweep_ns) {
@@ -462,6 +493,8 @@ static const struct metric metric_rows[] = {
         "Decoders that were killed, late, or could not start."),
     ROW(COUNTER, preempted, "previews_preempted_total",
         "Decoders that were stopped for a lighter caller."),
+    ROW(COUNTER, protections, "previews_protected_total",
+        "Slow decodes for which lighter callers had to wait."),
     ROW(COUNTER, rejected, "previews_rejected_total", "Requests that found the queue full."),
     ROW(OFFSET, cpu_ms, "previews_cpu_seconds", "CPU time of all decoders since the start."),
     ROW(GAUGE, waiting, "previews_waiting", "Requests that wait for a preview."),

@@ -5,7 +5,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { request } from 'node:http';
 import { after, before, test } from 'node:test';
 import { Team } from '../lib/accounts.mjs';
-import { until } from '../lib/cluster.mjs';
+import { delay, until } from '../lib/cluster.mjs';
 import { download, upload, verdictOf } from '../lib/files.mjs';
 import { blackPng, png, sizeOf } from '../lib/images.mjs';
 import { metric } from '../lib/prometheus.mjs';
@@ -36,13 +36,19 @@ function procFile(pid, name) {
 
 /** Requests a preview, and stops its decoder inside the sandbox. */
 async function freezeDecoder() {
-  await get(await put(blackPng(1, 1))); // after this, the probe of a node that has just started is gone
+  const first = await put(blackPng(1, 1));
+  await get(first); // after this, the probe of a node that has just started is gone
+  await discard(first);
   const id = await put(SLOW);
   const response = get(id).catch(() => {});
+  return { id, pid: await stopDecoder(), response };
+}
+
+async function stopDecoder() {
   const ours = new RegExp(`^Name:\\tpreview\\n[^]*^PPid:\\t${node.process.child.pid}\\n[^]*^Seccomp:\\t2`, 'm');
   const pid = Number(await until('a decoder', () => readdirSync('/proc').find((name) => ours.test(procFile(name, 'status')))));
   process.kill(pid, 'SIGSTOP');
-  return { id, pid, response };
+  return pid;
 }
 
 before(async () => {
@@ -132,6 +138,22 @@ test('a slow decode yields to a lighter caller, also for a file that the heavy o
   assert.equal((await get(shared, 400, cy)).status, 200);
   assert.equal(procFile(pid, 'cmdline'), '');
   assert.deepEqual([await queued, await response].map(verdictOf), ['200', '200']);
+});
+
+test('a slow image that has yielded for 5 s runs to its end, but the next one yields again', async () => {
+  const di = await team.join('di');
+  const light = async () => verdictOf(await get(await put(blackPng(1, 1), di), 400, di));
+  const { id, response } = await freezeDecoder();
+  assert.equal(await light(), '200');
+  const pid = await stopDecoder();
+  await delay(5000); // the limit itself
+  const waiting = light();
+  await until('its protection', async () => await valueOf('protected_total') === 1);
+  process.kill(pid, 'SIGCONT');
+  assert.deepEqual([verdictOf(await response), await waiting], ['200', '200']);
+  const next = await freezeDecoder();
+  assert.deepEqual([await light(), verdictOf(await next.response)], ['200', '200']);
+  await Promise.all([id, next.id].map(discard));
 });
 
 test('an image that exhausts the CPU time or crashes the decoder is not tried again', async () => {
