@@ -90,6 +90,8 @@ export interface StoredFile {
 }
 
 export interface NewFile {
+  /** Random, and the same for each attempt at one file: a node then removes what the last attempt has left. */
+  retryKey?: string;
   channelId: string;
   data: Blob | ArrayBuffer | ArrayBufferView | string;
   /** Default: the name of a File. */

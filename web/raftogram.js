@@ -750,11 +750,11 @@ export class Client {
   // Stores {channelId, data (a Blob, bytes or a string), name, contentType} and resolves to {fileId, name,
   // contentType, size, sha256} once a majority has it on disk. A File brings its own name and type. Attach it
   // with `fileIds` in a send. If the node fails, it starts again on another. The options are those of download().
-  async upload({ channelId, data, name = data?.name, contentType = data?.type }, options = {}) {
+  async upload({ channelId, data, name = data?.name, contentType = data?.type, retryKey }, options = {}) {
     if (!channelId || !name || data === undefined) throw new TypeError('upload() needs channelId, name and data');
     const blob = data instanceof Blob ? data : new Blob([data]);
     const type = new Headers({ type: contentType || OCTETS }).get('type'); // throws if no header can hold it
-    const query = String(new URLSearchParams({ channel: channelId, name })).replaceAll('+', '%20');
+    const query = String(new URLSearchParams({ channel: channelId, name, ...(retryKey && { retryKey }) })).replaceAll('+', '%20');
     const post = globalThis.XMLHttpRequest && !this.#options.fetch ? postWithXhr : postWithFetch;
     return this.#transfer(`v1/files?${query}`, options, async (request) => {
       this.#checkFileSize(blob.size);

@@ -114,11 +114,14 @@ static bool open_upload(struct file_upload *self, const struct dispatch_upload_h
     static const struct upload_events events = {
         .writable = on_writable, .ended = on_ended, .closed = on_closed};
     struct session *session = self->session;
-    head = self->announced != NULL ? self->announced : head;
+    struct dispatch_upload_head file = self->announced != NULL ? *self->announced : *head;
+    if (self->announced == NULL && self->form == NULL) {
+        (void)http_find_argument(session->http.filter.head.query, "retryKey", &file.key);
+    }
     self->upload = (struct upload){
         .events = &events, .port = session->frontend->port, .loop = session->client.loop};
     self->was_opened = upload_open(&self->upload, session->frontend->dispatch,
-                                   &session->client.caller, head, status) == 0;
+                                   &session->client.caller, &file, status) == 0;
     if (self->was_opened) {
         client_session_ref(&session->client);
     }

@@ -41,7 +41,8 @@ const UNATTACHED_MS = 60 * 60 * 1000; // after which the nodes drop an upload
 const LEASE_POLL_MS = 500;
 const RESTART_MS = 2000; // for an attempt to show progress after a reconnection
 const PAUSES_MS = [250, 500, 1000, 2000, 5000, 15000];
-// After attempts that sent every byte and got no response. Each may have left a copy, which takes quota for an hour.
+// After attempts that sent every byte and got no response. A node of 0.2.0, which has no tags, also ignores `retryKey`.
+// There each may have left a copy, which takes quota for an hour.
 const UNANSWERED_PAUSES_MS = [250, 2000, 15000, 60000, 240000, 900000];
 
 const copies = new TaskQueue(2); // each holds a whole file in memory
@@ -209,7 +210,7 @@ export class Upload extends EventTarget {
 
   /** @param {AbortSignal} signal */
   async #repeat(signal) {
-    const { lease, enqueue, onWaiting } = this.#context;
+    const { client, lease, enqueue, onWaiting } = this.#context;
     const failures = { all: 0, unanswered: 0 };
     await this.#data;
     while (!signal.aborted && !this.record.stored) {
@@ -224,7 +225,7 @@ export class Upload extends EventTarget {
       if (isRefusal(error)) throw error;
       if (this.#restarts > restarts) continue;
       const isUnanswered = this.sentBytes === this.record.size && ['CONNECTION_LOST', 'TIMEOUT', ''].includes(error.reason ?? '');
-      const [pauses, count] = isUnanswered ? [UNANSWERED_PAUSES_MS, failures.unanswered++] : [PAUSES_MS, failures.all++];
+      const [pauses, count] = isUnanswered && !client.hello?.hasTags ? [UNANSWERED_PAUSES_MS, failures.unanswered++] : [PAUSES_MS, failures.all++];
       this.sentBytes = null;
       this.problem = error;
       onWaiting();
@@ -239,7 +240,7 @@ export class Upload extends EventTarget {
    */
   async #attempt(channelId, signal) {
     const { client } = this.#context;
-    const { name, contentType, location } = this.record;
+    const { id, name, contentType, location } = this.record;
     if (location === 'kept') throw failure('LOCATION_KEPT');
     if (client.state !== 'open') throw Object.assign(failure('NOT_CONNECTED'), { code: Status.UNAVAILABLE });
     const data = await this.data();
@@ -256,7 +257,7 @@ export class Upload extends EventTarget {
       this.dispatchEvent(new Event('change'));
     };
     // The timeout leaves the client no time for repetitions of its own. It does not limit an attempt.
-    const { fileId } = await client.upload({ channelId, name: validName(name), contentType, data }, { signal: attempt.signal, onProgress, timeoutMs: 1 })
+    const { fileId } = await client.upload({ channelId, name: validName(name), contentType, data, retryKey: id }, { signal: attempt.signal, onProgress, timeoutMs: 1 })
       .finally(attempt.end);
     const stored = { fileId, channelId, atMs: Date.now() };
     if (this.record.stored || this.#isClosed) this.discard(stored); // another tab took over while this one was suspended

@@ -45,6 +45,8 @@ struct dispatch_upload_head {
     uint64_t size;             /* 0: unknown, or empty */
     const void *connection;    /* as in struct dispatch_call */
     bool is_import;
+    /* Not empty: it replaces the caller's last upload to this node with the same key. */
+    struct bytes key;
     /* Not NULL: the file gets this id, of 16 random bytes, and has no channel until a message
      * attaches it. While it exists, another upload with the id is UPLOAD_LOST. */
     const uint8_t *unbound_id;

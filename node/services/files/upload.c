@@ -114,6 +114,9 @@ int dispatch_upload_open(struct dispatch *dispatch, const struct dispatch_caller
     upload->pool = head->pool;
     upload->events = *events;
     access_keep_caller(&upload->caller, caller);
+    if (head->key.size > 0) {
+        upload_set_key(upload, head->key);
+    }
     if (upload->uploads->bucket->s3 != NULL) {
         upload->phase = UPLOAD_SPOOLING;
         upload->holds_spool = true;

@@ -26,6 +26,13 @@
 #define UPLOAD_ALIVE_NS (2 * NS_PER_S)    /* well within FILE_SILENT_MS */
 #define UPLOAD_PATIENCE_NS (6 * NS_PER_S) /* with one command */
 #define UPLOAD_RETRY_NS (5 * NS_PER_MS)
+#define UPLOAD_KEYS_MAX 4096
+
+/* The last upload that has begun with a key. */
+struct keyed_upload {
+    uint64_t key;
+    uint8_t id[FILE_ID_BYTES];
+};
 
 /* One command. */
 struct upload_step {
@@ -35,6 +42,7 @@ struct upload_step {
     struct command command;
     struct buf change;
     enum file_operation operation;
+    bool is_replacing; /* a FILE_ABORT of the earlier upload whose id is in `data` */
     uint64_t number;
     uint64_t begin_ns; /* 0: not submitted yet */
     uint64_t retry_ns;
@@ -64,7 +72,8 @@ struct uploads {
     uint64_t chunk_ns;      /* when the last chunk entered the window */
     uint64_t message_count; /* applied, at the last look */
     uint64_t yield_until_ns;
-    bool is_pausing; /* a chunk waits for the end of a pause */
+    bool is_pausing;                            /* a chunk waits for the end of a pause */
+    struct keyed_upload keyed[UPLOAD_KEYS_MAX]; /* by key; a collision forgets the older one */
 };
 
 enum upload_phase {
@@ -89,6 +98,7 @@ struct dispatch_upload {
     struct dispatch_upload_events events;
     char channel_id[COMMAND_ID_BYTES_MAX + 1];
     bool is_import;
+    uint64_t key;     /* a hash of the uploader and the head's key; 0: none */
     uint64_t attempt; /* see struct command */
     uint8_t id[FILE_ID_BYTES];
     uint8_t tag[FILE_TAG_BYTES];
@@ -115,12 +125,15 @@ struct dispatch_upload {
     size_t running;    /* steps that are submitted, or wait to be again */
     uint64_t alive_ns; /* when the last step was submitted */
     bool may_be_in_log;
+    bool has_replaced;
     bool is_ended;
     bool is_delivered;
     bool has_passed_charge; /* of its pool, to the upload that evicted it */
     bool is_closed;
 };
 
+/* Sets upload->key, once it has its caller. */
+void upload_set_key(struct dispatch_upload *upload, struct bytes key);
 /* True if the caller could send to some channel, which an unbound upload needs. */
 bool upload_may_be_unbound(struct dispatch *dispatch, struct principal *caller);
 /* Returns NULL without memory. */

@@ -8,6 +8,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 /* ---- under the lock ---- */
 
@@ -143,6 +144,9 @@ static bool note_failure(struct upload_step *step, bool is_draining, uint64_t no
 {
     struct dispatch_upload *upload = step->upload;
     struct dispatch_status *status = &step->call.status;
+    if (step->is_replacing && !may_pass(status)) {
+        return false; /* the earlier upload is gone, or FILE_BEGIN will be refused too */
+    }
     if (!may_pass(status)) {
         upload->may_be_in_log &= !file_operation_begins(step->operation);
         explain_disk_full(status);
@@ -207,16 +211,25 @@ static void name_uploader(const struct kept_caller *kept, uint8_t out[ACCOUNT_KE
                         out);
 }
 
+/* A collision with another's key removes nothing: apply checks the owner. */
+void upload_set_key(struct dispatch_upload *upload, struct bytes key)
+{
+    uint8_t uploader[ACCOUNT_KEY_BYTES];
+    name_uploader(&upload->caller, uploader);
+    upload->key = XXH3_64bits_withSeed(key.data, key.size, load_u64(uploader));
+}
+
 /* Once for each step, in the order of the chunks. */
 static void make_command(struct upload_step *step)
 {
     struct dispatch_upload *upload = step->upload;
     uint8_t uploader[ACCOUNT_KEY_BYTES];
-    struct file_change change = {.operation = step->operation,
-                                 .ids = {upload->id, FILE_ID_BYTES},
-                                 .number = step->number,
-                                 .tag = {upload->tag, FILE_TAG_BYTES},
-                                 .bucket = bytes_of_text(upload->uploads->bucket->name)};
+    struct file_change change = {
+        .operation = step->operation,
+        .ids = {step->is_replacing ? step->data : upload->id, FILE_ID_BYTES},
+        .number = step->number,
+        .tag = {upload->tag, FILE_TAG_BYTES},
+        .bucket = bytes_of_text(upload->uploads->bucket->name)};
     struct bytes payload = {step->data, step->size};
     if (file_operation_begins(step->operation)) {
         name_uploader(&upload->caller, uploader);
@@ -349,16 +362,35 @@ struct upload_step *upload_take_chunk(struct dispatch_upload *upload)
     return LIST_ENTRY(link, struct upload_step, link);
 }
 
+/* The earlier upload with the same key is removed first, which frees its quota for this one. */
+static struct upload_step *next_opening_step(struct dispatch_upload *upload)
+{
+    struct keyed_upload *last = &upload->uploads->keyed[upload->key % UPLOAD_KEYS_MAX];
+    const bool must_replace = upload->key != 0 && last->key == upload->key && !upload->has_replaced;
+    struct upload_step *step =
+        must_replace ? upload_step_create(upload, FILE_ABORT, 0, FILE_ID_BYTES) : NULL;
+    upload->has_replaced = true;
+    if (step != NULL) {
+        step->is_replacing = true;
+        memcpy(step->data, last->id, FILE_ID_BYTES);
+        return step;
+    }
+    if (upload->key != 0) {
+        last->key = upload->key;
+        memcpy(last->id, upload->id, FILE_ID_BYTES);
+    }
+    upload->may_be_in_log = true;
+    return create_or_fail(upload, upload->phase == UPLOAD_IN_LOG ? FILE_BEGIN : FILE_BEGIN_OBJECT,
+                          upload->announced_bytes);
+}
+
 static struct upload_step *next_step_of(struct dispatch_upload *upload, uint64_t now_ns)
 {
     if (upload_is_over(upload)) {
         return wind_up(upload);
     }
     if (upload->state == DISPATCH_UPLOAD_OPENING && upload->running == 0) {
-        upload->may_be_in_log = true;
-        return create_or_fail(upload,
-                              upload->phase == UPLOAD_IN_LOG ? FILE_BEGIN : FILE_BEGIN_OBJECT,
-                              upload->announced_bytes);
+        return next_opening_step(upload);
     }
     if (upload->state != DISPATCH_UPLOAD_OPEN) {
         return NULL;

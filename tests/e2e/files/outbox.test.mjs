@@ -5,6 +5,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { runDaemon, until } from '../../integration/lib/cluster.mjs';
 import { ctl } from '../../integration/lib/ctl.mjs';
+import { metric } from '../../integration/lib/prometheus.mjs';
 import { launch, say, visit, WITHOUT_WORKER } from '../lib/browser.mjs';
 import { RETRY, press, see } from '../lib/office.mjs';
 import { fromAccountMenu } from '../lib/sidebar.mjs';
@@ -174,6 +175,16 @@ test('a message arrives once if the responses to its upload and to itself are lo
   await leave();
   await assertArrived();
   assert.equal(tunnel.uploads, 2);
+});
+
+test('an upload that is cut again and again leaves one file', async () => {
+  const usage = () => metric(team.cluster.nodes[0], 'raftogram_files_bytes', { authorization: `Bearer ${root.session.token}` });
+  const earlier = await usage();
+  tunnel.faults = Array(2).fill(['unanswered', 'cut']).flat();
+  await sendPhoto(4e6);
+  await until('the message', () => leave().then(sent).then(({ length }) => length > 0), { every: 200, timeout: 60000 });
+  await assertArrived();
+  assert.deepEqual([tunnel.faults, await usage() - earlier], [[], 4e6]);
 });
 
 test('an attached file outlives a reload, and is uploaded again if the cluster has dropped it', async () => {

@@ -2,9 +2,11 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 
+const CUT_BYTES = 2e6;
+
 export class Tunnel {
   isDown = false;
-  /** @type {Array<'silent' | 'unanswered'>} of the next uploads: no more bytes pass, or the response is lost */
+  /** @type {Array<'silent' | 'cut' | 'unanswered'>} of the next uploads: no more bytes pass, only the phone's side ends midway, or the response is lost */
   faults = [];
   isDeaf = false; // WebSockets receive nothing
   uploads = 0;
@@ -42,9 +44,10 @@ export class Tunnel {
       node.destroy();
       this.#links.delete(link);
     };
-    const link = { isWebSocket: false, fault: '', end };
+    const link = { isWebSocket: false, fault: '', bytes: 0, end };
     this.#links.add(link);
-    phone.on('error', end).on('close', end).on('data', (bytes) => {
+    const left = () => link.fault === 'cut' || end();
+    phone.on('error', left).on('close', left).on('data', (bytes) => {
       const line = bytes.toString('latin1', 0, 40);
       const isUpload = line.startsWith('POST /v1/files');
       link.isWebSocket ||= /^GET \S*\/ws\b/.test(line);
@@ -54,6 +57,7 @@ export class Tunnel {
         this.uploads += 1;
         link.fault = this.faults.shift();
       }
+      if (link.fault === 'cut' && (link.bytes += bytes.length) > CUT_BYTES) return phone.destroy();
       return link.fault === 'silent' ? phone.pause() : node.write(bytes);
     });
     node.on('error', end).on('close', () => link.fault === 'silent' || phone.end()).on('data', (bytes) => {
