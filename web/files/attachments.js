@@ -99,12 +99,13 @@ class ImageBox extends HTMLElement {
   #show(url) {
     if (this.#frame.firstChild?.src === url) return;
     const image = make('img', { src: url, alt: '', decoding: 'async', draggable: 'false' });
-    // The box keeps its height, so no message moves. The button in it takes the shape of the image.
+    // The box keeps its height, so no message moves. The button in it takes the shape of the image, except on a phone.
     image.addEventListener('load', () => {
       this.style.setProperty('--ratio', String(image.naturalWidth / image.naturalHeight));
       this.style.setProperty('--width', `${image.naturalWidth}px`);
       this.classList.add('is-measured');
     });
+    this.#frame.style.setProperty('--image', `url("${url}")`);
     this.#frame.replaceChildren(image);
   }
 }

@@ -196,7 +196,7 @@ class Viewer {
     const image = await retrying(() => images[size].hold(file, signal), signal, (error) => {
       if (size === 'large') return; // the small one stays
       if (error instanceof OnlyOnRequest) onTooLarge?.();
-      else if (error instanceof NotShowable) setText(this.#status, 'This image is damaged or too large to show. You can download it.');
+      else if (error instanceof NotShowable) setText(this.#status, 'This image is damaged, too large, or in a format that this browser cannot show. You can download it.');
       else setText(this.#status, `The image could not be loaded: ${explainFileError(error)}.`);
     });
     if (!image) return undefined;

@@ -116,7 +116,10 @@ async function downloadPreview(file, preview, bytesMax, signal) {
 async function downloadSmall(file, bytesMax, signal) {
   const type = essenceOf(file);
   const mayPlay = type !== 'image/jpeg' && Number(file.size) <= UNASKED_BYTES_MAX;
-  if (Number(file.size) <= TINY_BYTES_MAX || (mayPlay && type === 'image/gif')) return downloadWhole(file, bytesMax, signal);
+  if (Number(file.size) <= TINY_BYTES_MAX || (mayPlay && type === 'image/gif')) {
+    const whole = await downloadWhole(file, bytesMax, signal);
+    if (type !== 'image/jpeg' || await isShowable(whole)) return whole; // a node also reads arithmetic coding
+  }
   const [preview, plays] = await Promise.all([downloadPreview(file, smallSide(), bytesMax, signal),
     mayPlay && client.download(file.fileId, { firstBytes: HEAD_BYTES, signal }).then(isAnimated)]);
   return plays && !isOriginal(file, preview) ? downloadWhole(file, bytesMax, signal) : preview;

@@ -110,6 +110,33 @@ test('an animation is loaded whole, and a still image of its format is not', asy
   for (const flags of [2, 16]) assert.equal(await isAnimated(new Blob(['RIFF....WEBPVP8X....', Buffer.of(flags)])), flags === 2);
 });
 
+test('a wide photo fills its box, and moves nothing', async () => {
+  await enter('wide');
+  let release;
+  const released = new Promise((done) => { release = done; });
+  intercept = (route) => released.then(() => route.continue());
+  await post('wide', 'wide.png', png(800, 160, () => randomBytes(2400), { type: 2 }));
+  const { height } = await box('wide.png').boundingBox();
+  release();
+  const card = await box('wide.png').and(page.locator('.is-measured')).locator('button').boundingBox();
+  const image = await box('wide.png').locator('img').boundingBox();
+  assert.deepEqual([card.height, (await box('wide.png').boundingBox()).height, Math.round(image.width / image.height)], [height, height, 5]);
+});
+
+// Both are from cjpeg of libjpeg-turbo 3, with -arithmetic and -precision 12.
+test('an arithmetic-coded JPEG is shown, and one of 12 bits can be downloaded', async () => {
+  const sample = (name) => readFileSync(new URL(`samples/${name}`, import.meta.url));
+  await enter('rare');
+  for (const name of ['arithmetic.jpg', '12-bit.jpg']) await post('rare', name, sample(name));
+  await hasWidth(box('arithmetic.jpg').locator('img'), 32);
+  await box('12-bit.jpg').getByText('No preview').tap();
+  await page.getByText('You can download it').waitFor();
+  const [download] = await Promise.all([page.waitForEvent('download'), button('Download').tap()]);
+  assert.deepEqual(readFileSync(await download.path()), sample('12-bit.jpg'));
+  await button('Close').tap();
+  await viewerClosed();
+});
+
 test('a preview that has failed is loaded again by itself', async () => {
   await enter('later');
   intercept = (route) => route.fulfill(refusal(429, 'resource_exhausted', 'RATE_LIMITED'));
