@@ -13,7 +13,7 @@ from clusters import Failure
 from connection_clients import Result
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-ROWS = ["first", "warm", "unchanged", "channel", "back", "photos"]
+ROWS = ["first", "warm", "unchanged", "channel", "back", "full", "photos"]
 SECONDS_MAX = 900
 
 
@@ -48,6 +48,7 @@ class Section(goals.Section):
 METRICS = [("warm", "round trips to a readable channel", "readable", 0, 1),
            ("warm", "round trips until it is current", "current", 4, 1),
            ("unchanged", "kB", "bytes", 30, 1000),
+           ("full", "kB", "bytes", 30, 1000),
            ("first", "round trips until it is current", "current", 7, 1),
            ("back", "round trips to a readable channel", "readable", 0, 1),
            ("back", "kB", "bytes", 3, 1000),

@@ -1,8 +1,6 @@
 /* Requests and their answers. */
-#include "base/base64.h"
 #include "base/check.h"
 #include "base/errors.h"
-#include "base/sha256.h"
 #include "common/jsonrpc_input.h"
 #include "common/params.h"
 #include "dispatch/compression.h"
@@ -14,8 +12,6 @@
 #include <string.h>
 
 #define SMALL_ANSWER_BYTES 4096 /* answers up to this size are never left out of a batch */
-#define TAG_DIGEST_BYTES 18
-#define TAG_BYTES 24 /* those in base64 */
 #define UNCHARGED_ID_BYTES 64
 #define FADING_PART 8 /* of ws.recent_bytes */
 
@@ -173,7 +169,7 @@ struct ws_call {
     struct buf answer;
     struct ordered_call place;
     bool wants_tag;
-    char held_tag[TAG_BYTES]; /* of the result that the client has; zeroes: none */
+    char held_tag[WS_TAG_BYTES]; /* of the result that the client has; zeroes: none */
 };
 
 static void leave_out_of_batch(struct ws_call *call)
@@ -191,31 +187,38 @@ static bool may_leave_out(const struct ws_call *call)
     return call->reply.batch != NULL && !call->call.dispatch.method->has_effects;
 }
 
-/* Adds the tag of the result that begins at `begin`, or replaces a result that the client has. The
- * hash is cryptographic, so that no author can make a change look like none. */
+/* Adds the tag of the result that begins at `begin`, or replaces a result that the client has. */
 static void tag_result(struct ws_call *call, size_t begin)
 {
     struct buf *out = &call->answer;
-    uint8_t digest[SHA256_DIGEST_LENGTH];
-    SHA256_CTX context;
-    sha256_begin(&context);
-    sha256_add(&context, (struct bytes){out->data + begin, out->size - begin});
-    sha256_end(&context, digest);
-    buf_append_text(out, ",\"tag\":\"");
-    base64_append(out, (struct bytes){digest, TAG_DIGEST_BYTES}, BASE64_PADDED);
-    if (!buf_failed(out) &&
-        memcmp(out->data + out->size - TAG_BYTES, call->held_tag, TAG_BYTES) == 0) {
+    char tag[WS_TAG_BYTES];
+    if (!ws_make_tag((struct bytes){out->data + begin, out->size - begin}, tag)) {
+        out->failed = true;
+    } else if (memcmp(tag, call->held_tag, WS_TAG_BYTES) == 0) {
         buf_cut(out, begin);
         buf_append_text(out, "null,\"unchanged\":true");
     } else {
-        buf_append_byte(out, '"');
+        buf_printf(out, ",\"tag\":\"%.*s\"", WS_TAG_BYTES, tag);
     }
+}
+
+static void store_tag(struct ws_call *call)
+{
+    struct buf result = {0};
+    client_call_append_json(&call->call, &result);
+    if (!buf_failed(&result)) {
+        (void)ws_make_tag(buf_bytes(&result), call->reply.tag);
+    }
+    buf_finish(&result);
 }
 
 static size_t encode_answer(struct client_call *base)
 {
     struct ws_call *call = CONTAINER_OF(base, struct ws_call, call);
     const struct dispatch_status *status = &base->dispatch.status;
+    if (call->reply.check != NULL && status->code == DISPATCH_OK) {
+        store_tag(call);
+    }
     if (call->reply.id == NULL) {
         return 0;
     }
@@ -236,6 +239,23 @@ static size_t encode_answer(struct client_call *base)
         append_error(&call->answer, call->reply.id, status->code, status->message, status);
     }
     return call->answer.capacity;
+}
+
+static void release_check(struct ws_check *check)
+{
+    if (check == NULL || --check->waiting > 0) {
+        return;
+    }
+    struct buf result = {0};
+    budget_release(check->reply.ws->session.host->memory, &check->claim);
+    ws_check_append_result(&result, check);
+    if (buf_failed(&result)) {
+        reply_overloaded(&check->reply, "out of memory");
+    } else {
+        ws_reply_result(&check->reply, buf_bytes(&result));
+    }
+    buf_finish(&result);
+    free(check);
 }
 
 static void finish_call(struct client_call *base)
@@ -261,31 +281,33 @@ static void finish_call(struct client_call *base)
     } else {
         finish_reply(&call->reply, &call->answer);
     }
+    release_check(call->reply.check);
     ws_batch_release(batch);
     ws_regulate(ws);
 }
 
 /* Starts a call. Takes ownership of the request message and the reply. `envelope` is the JSON-RPC
- * request. */
-static void submit(struct ws_reply *reply, const struct dispatch_method *method,
+ * request, or NULL. False: it was refused. Otherwise it finishes in a later task. */
+static bool submit(struct ws_reply *reply, const struct dispatch_method *method,
                    ProtobufCMessage *request, bool is_text, const json_t *envelope)
 {
     static struct pool pool = POOL(struct ws_call);
     static const struct client_call_kind kind = {
         .pool = &pool, .encode = encode_answer, .finish = finish_call};
-    static const struct client_call_kind compressed_kind = {
+    static const struct client_call_kind converting_kind = {
         .pool = &pool, .encode = encode_answer, .finish = finish_call, .is_converting = true};
     struct ws *ws = reply->ws;
     struct client_call *base = NULL;
     if (ws->calls < WS_CALLS_MAX) {
-        base = client_call_create(&ws->session, reply->is_compressed ? &compressed_kind : &kind,
-                                  method, request, false);
+        const bool is_converting = reply->is_compressed || reply->check != NULL;
+        base = client_call_create(&ws->session, is_converting ? &converting_kind : &kind, method,
+                                  request, false);
     } else {
         protobuf_c_message_free_unpacked(request, NULL);
     }
     if (base == NULL) {
         reply_overloaded(reply, "too many calls are in flight: try again later");
-        return;
+        return false;
     }
     struct ws_call *call = CONTAINER_OF(base, struct ws_call, call);
     base->dispatch.connection = ws;
@@ -293,8 +315,8 @@ static void submit(struct ws_reply *reply, const struct dispatch_method *method,
     call->reply = *reply;
     const json_t *tag = json_object_get(envelope, "ifNoneMatch");
     call->wants_tag = !method->has_effects && jsonrpc_is_string(tag);
-    if (call->wants_tag && json_string_length(tag) == TAG_BYTES) {
-        memcpy(call->held_tag, json_string_value(tag), TAG_BYTES);
+    if (call->wants_tag && json_string_length(tag) == WS_TAG_BYTES) {
+        memcpy(call->held_tag, json_string_value(tag), WS_TAG_BYTES);
     }
     base->dispatch.is_json = true;
     size_t id_bytes = reply->id != NULL ? strlen(reply->id) : 0;
@@ -310,15 +332,56 @@ static void submit(struct ws_reply *reply, const struct dispatch_method *method,
     const char *trace = json_string_value(json_object_get(params, "traceparent"));
     dispatch_call_set_trace(&base->dispatch, bytes_of_text(trace != NULL ? trace : ""));
     call_order_submit(ws->session.host->dispatch, &ws->order, &call->place, &base->dispatch);
+    return true;
 }
 
-/* `method` is NULL where the fault is in no field. */
+/* `method` is NULL where the error is in no field. */
 static void refuse_params(struct ws_reply *reply, const struct dispatch_method *method,
                           const char *message)
 {
     struct dispatch_status status;
     dispatch_status_of_json(method, message, &status);
     ws_reply_error(reply, JSONRPC_INVALID_PARAMS, status.message, &status);
+}
+
+/* It is an ordinary call, with all its checks and limits. Takes ownership of `params`. */
+static void start_read(struct ws_check *check, size_t index, json_t *params)
+{
+    struct ws_reply reply = {.ws = check->reply.ws, .check = check, .tag = check->tags[index]};
+    ProtobufCMessage *message;
+    struct json_error error;
+    bool is_text;
+    if (params != NULL && params_decode(check->method, params, &message, &is_text, &error) == 0 &&
+        submit(&reply, check->method, message, is_text, NULL)) {
+        check->waiting++;
+    }
+    json_decref(params);
+}
+
+static void check_reads(struct ws_reply *reply, const json_t *params)
+{
+    struct ws *ws = reply->ws;
+    struct ws_check *check = NULL;
+    int rc = reply->batch == NULL ? ws_check_create(params, &check) : ERR_INVALID;
+    if (rc == ERR_INVALID) {
+        refuse_params(reply, NULL,
+                      "invalid params: CheckReads needs a frame of its own, the method "
+                      "ReadHistory, ReadThread or ReadRelated, an object of up to 256 bytes "
+                      "in shared, and lists of one length from 1 to 100 in each");
+        return;
+    }
+    if (rc != 0) {
+        reply_overloaded(reply, "out of memory");
+        return;
+    }
+    check->reply = *reply;
+    check->waiting = 1;
+    budget_charge(ws->session.host->memory, &check->claim, client_owner(&ws->session),
+                  check->count * WS_TAG_BYTES + (reply->id != NULL ? strlen(reply->id) : 0));
+    for (size_t i = 0; i < check->count && ws->calls < WS_CALLS_MAX; i++) {
+        start_read(check, i, ws_check_make_params(params, i));
+    }
+    release_check(check);
 }
 
 static void run_request(struct ws_reply *reply, const struct jsonrpc_request *request,
@@ -330,6 +393,10 @@ static void run_request(struct ws_reply *reply, const struct jsonrpc_request *re
     }
     const struct dispatch_method *method = dispatch_method_by_name(request->method);
     if ((method == NULL || !method->is_open) && ws_refuse_unknown(reply)) {
+        return;
+    }
+    if (strcmp(request->method, "CheckReads") == 0) {
+        check_reads(reply, request->params);
         return;
     }
     bool is_unsubscribe = strcmp(request->method, "Unsubscribe") == 0;
@@ -372,7 +439,7 @@ static void run_request(struct ws_reply *reply, const struct jsonrpc_request *re
     } else if (method->is_streaming) {
         ws_subscribe(reply, message, is_text, user_id);
     } else {
-        submit(reply, method, message, is_text, envelope);
+        (void)submit(reply, method, message, is_text, envelope);
     }
 }
 

@@ -44,6 +44,7 @@
 #define WS_PROGRESS_BYTES (16u << 10)      /* of a message: they earn it that time again */
 #define WS_LATE_BYTES_MIN 1024             /* a smaller one is late only while memory is short */
 #define WS_TIMER_MIN_NS (10 * NS_PER_MS)
+#define WS_TAG_BYTES 24
 #define WS_COMPRESS_BYTES_MIN 512
 #define WS_COMPRESS_PAGE_BYTES_MIN (4u << 10) /* a smaller page stays shared by its readers */
 #define WS_COMPRESS_BYTES_MAX (512u << 10)    /* more would hold the loop up */
@@ -157,8 +158,10 @@ void ws_serve_message(struct ws *ws, struct bytes text);
 struct ws_reply {
     struct ws *ws;
     struct ws_batch *batch;
-    char *id;           /* owned */
-    bool is_compressed; /* the response, or the pages of a subscription */
+    char *id;               /* owned */
+    bool is_compressed;     /* the response, or the pages of a subscription */
+    struct ws_check *check; /* not NULL: the read has no id, and only fills in `tag` */
+    char *tag;
 };
 /* What has arrived and waits for the result of an Authenticate, or for a large message. */
 struct ws_pause {
@@ -185,6 +188,27 @@ void ws_batch_release(struct ws_batch *batch);
 
 /* Appends the members of an error: {"status":…,"reason":…,…}. */
 void ws_append_error_data(struct buf *out, const struct dispatch_status *status);
+
+/* ---- ws_check.c ---- */
+
+/* One CheckReads. */
+struct ws_check {
+    struct ws_reply reply;
+    struct budget_claim claim;
+    size_t waiting; /* unfinished reads, plus one while they are being started */
+    const struct dispatch_method *method;
+    size_t count;
+    char held_digest[WS_TAG_BYTES];
+    char tags[][WS_TAG_BYTES]; /* zeroes: the read has failed */
+};
+
+/* False: no memory. */
+bool ws_make_tag(struct bytes result, char tag[WS_TAG_BYTES]);
+/* The caller frees `*out`. Errors: ERR_INVALID, ERR_NOMEM. */
+int ws_check_create(const json_t *params, struct ws_check **out);
+/* Returns the params of one read, which the caller releases. NULL: no memory. */
+json_t *ws_check_make_params(const json_t *params, size_t index);
+void ws_check_append_result(struct buf *out, const struct ws_check *check);
 
 /* ---- ws_subscription.c ---- */
 

@@ -57,6 +57,7 @@ export class OfflineCopy {
     watch(() => tab.isListed && !tab.isLocked, (isListed) => isListed && this.#recheck());
     watch(() => tab.isLocked, (isLocked) => isLocked && this.tails.unload());
     watch(() => slices.users.values().filter((user) => user?.isErased).length, () => this.#recheck(), 0);
+    watch(() => JSON.stringify(session.identity?.grants), () => tab.isListed && this.#recheck()); // the sidebar lacks unjoined channels
     follow(() => { part('sidebar-stale').hidden = !session.hasChannels || tab.isIdentified; });
     setInterval(() => this.#recheck(), RECHECK_MS);
     document.addEventListener('visibilitychange', () => (document.hidden ? this.#save() : this.#resumed()));

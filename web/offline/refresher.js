@@ -1,4 +1,4 @@
-// Keeps the tails current in the background, one conversation at a time, and fetches those of unread conversations.
+// Keeps the tails current in the background, and fetches those of unread conversations.
 import { memory } from '../lib/memory.js';
 import { slices, tab } from '../store/state.js';
 import { allOf, firstOf, lastOf } from './tail.js';
@@ -7,6 +7,9 @@ import { OPENED_MAX, UNREAD_MAX } from './tails.js';
 const TAILS_MAX = OPENED_MAX + UNREAD_MAX;
 const PAUSE_MS = 2000; // between two passes
 const READ_COST_MS = 3000; // changes are followed at this rate, after a burst of TAILS_MAX
+
+/** @param {string} channelId */
+const listedLastOf = (channelId) => slices.counts.get(channelId)?.lastSequence ?? 0;
 
 /** The most urgent first. */
 function unreadIds() {
@@ -76,6 +79,7 @@ export class Refresher {
     const wanted = [...new Set([...opened, ...unread, ...all.map(({ channelId }) => channelId)])].slice(0, TAILS_MAX);
     this.#tails.drop((channelId) => !wanted.includes(channelId) && channelId !== this.#tails.shown?.channelId);
     for (const channelId of this.#reads.keys()) if (!wanted.includes(channelId)) this.#reads.delete(channelId);
+    if (tab.isListed && !tab.isLocked) await this.#confirmUnchanged();
     // What the sidebar lacks is probably lost, and goes first.
     const rank = (/** @type {string} */ channelId) => this.#reads.get(channelId)?.atMs ?? Number(slices.channels.has(channelId));
     for (const channelId of wanted.sort((a, b) => rank(a) - rank(b))) {
@@ -83,6 +87,13 @@ export class Refresher {
       if (unread.includes(channelId) || this.#tails.get(channelId)) await this.#refresh(channelId).catch(() => { this.#isDue = true; });
     }
     if (isComplete) this.#onPass();
+  }
+
+  async #confirmUnchanged() {
+    const reads = this.#reads;
+    const unchecked = this.#tails.all.filter((tail) => !reads.has(tail.channelId) && !lagOf(tail.channelId, tail));
+    const confirmed = await this.#tails.confirm(unchecked.map((tail) => ({ tail, listedLast: listedLastOf(tail.channelId) })));
+    for (const channelId of confirmed) reads.set(channelId, { lag: '', atMs: performance.now() });
   }
 
   /** @param {string} channelId */
@@ -95,7 +106,7 @@ export class Refresher {
       this.#isDue = true;
       return;
     }
-    await this.#tails.read(channelId, slices.counts.get(channelId)?.lastSequence ?? 0, false);
+    await this.#tails.read(channelId, listedLastOf(channelId), false);
     reads.set(channelId, { lag, atMs: performance.now() });
   }
 

@@ -5,6 +5,7 @@ import { ENTRIES, NO_PAGE, firstOf, lastOf, rootsOf } from './tail.js';
 
 /** @typedef {import('./tail.js').Tail} Tail */
 /** @typedef {import('./tail.js').Page} Page */
+/** @typedef {Pick<import('../raftogram.js').Client, 'readIfChanged'>} Source */
 
 export class TailReader {
   #client;
@@ -13,7 +14,7 @@ export class TailReader {
   deleted = [];
 
   /**
-   * @param {import('../raftogram.js').Client} client
+   * @param {Source} client
    * @param {Tail} old
    */
   constructor(client, old) {
@@ -53,7 +54,7 @@ export class TailReader {
       listedLast === end && rest.messages.length === 0 ? rest : read({ afterSequence: String(end) }, rest),
     ]).catch((error) => { if (error.reason !== 'CURSOR_TRIMMED') throw error; });
     if (pages && pages[0].messages.length > 0 && !pages[1].hasMore) return { base: pages[0], rest: pages[1] };
-    return { base: await read({ beforeSequence: String(Number.MAX_SAFE_INTEGER) }, NO_PAGE), rest: NO_PAGE };
+    return { base: await read({ beforeSequence: String(Number.MAX_SAFE_INTEGER) }, end > 0 ? NO_PAGE : base), rest: NO_PAGE };
   }
 
   /** @param {Tail['threads'][number]} thread */

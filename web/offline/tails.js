@@ -1,17 +1,34 @@
 // The tails that this tab knows, in memory and in the vault. Only what the cluster has just confirmed is written, so a
 // tab without a connection cannot bring back what another has removed.
 import { isPassing } from '../raftogram.js';
+import { READS_MAX, unchangedOf } from './read_check.js';
 import { emptyTail, extended, fitted, rebased } from './tail.js';
 import { TailReader } from './tail_reader.js';
 
 /** @typedef {import('./tail.js').Tail} Tail */
 /** @typedef {import('./tail.js').StoredMessage} StoredMessage */
+/** @typedef {import('./read_check.js').Read} Read */
+/** @typedef {import('./tail_reader.js').Source} Source */
 
 export const OPENED_MAX = 25; // conversations
 export const UNREAD_MAX = 15; // beside those
 const THREADS_MAX = 5; // of one conversation
 const REST_MAX = 30; // entries; more are merged into the base, in the background
 const SAVE_PAUSE_MS = 500;
+
+/** @param {Tail} tail */
+const compacted = (tail) => (tail.rest.messages.length > REST_MAX ? rebased(tail) : tail);
+
+/**
+ * Stands in for a cluster in which nothing has changed, and lists the reads that it gets.
+ * @type {(reads: Read[]) => Source}
+ */
+const unchangedSource = (reads) => ({
+  readIfChanged: async (/** @type {string} */ method, /** @type {any} */ params, /** @type {any} */ tag) => {
+    reads.push({ method, params, tag });
+    return { isChanged: false, tag };
+  },
+});
 
 export class Tails {
   /** @type {{channelId: string, onRead: (tail: Tail, deleted: StoredMessage[]) => void} | null} the open conversation */
@@ -65,11 +82,12 @@ export class Tails {
    * @param {string} channelId
    * @param {number} listedLast see TailReader
    * @param {boolean} isOpened by the user
+   * @param {Source} source
    * @returns {Promise<Tail | null>}
    */
-  async read(channelId, listedLast, isOpened) {
+  async read(channelId, listedLast, isOpened, source = this.#client) {
     const old = this.get(channelId) ?? emptyTail(channelId);
-    const reader = new TailReader(this.#client, !isOpened && old.rest.messages.length > REST_MAX ? rebased(old) : old);
+    const reader = new TailReader(source, isOpened ? old : compacted(old));
     this.#readers.set(channelId, reader);
     try {
       const fresh = await reader.read(listedLast, isOpened);
@@ -89,6 +107,33 @@ export class Tails {
     } finally {
       if (this.#readers.get(channelId) === reader) this.#readers.delete(channelId);
     }
+  }
+
+  /**
+   * Does what read() would for those tails that have not changed, all at once. Resolves to their ids.
+   * @param {Array<{tail: Tail, listedLast: number}>} candidates
+   * @returns {Promise<string[]>}
+   */
+  async confirm(candidates) {
+    /** @type {Array<{tail: Tail, listedLast: number, reads: Read[]}>} */
+    const checks = [];
+    const [later, confirmed] = [/** @type {typeof checks} */ ([]), /** @type {string[]} */ ([])];
+    const allReads = () => checks.flatMap(({ reads }) => reads);
+    for (const { tail, listedLast } of candidates) {
+      /** @type {Read[]} */
+      const reads = [];
+      await new TailReader(unchangedSource(reads), compacted(tail)).read(listedLast, false);
+      if (reads.every(({ tag }) => tag)) (allReads().length + reads.length <= READS_MAX ? checks : later).push({ tail, listedLast, reads });
+    }
+    if (checks.length === 0) return [];
+    const unchanged = await unchangedOf(this.#client, allReads());
+    for (const { tail, listedLast, reads } of checks) {
+      const { channelId } = tail;
+      if (this.get(channelId) !== tail || this.isReading(channelId) || !reads.every((read) => unchanged.has(read))) continue;
+      await this.read(channelId, listedLast, false, unchangedSource([]));
+      confirmed.push(channelId);
+    }
+    return [...confirmed, ...await this.confirm(later)];
   }
 
   /** @param {string} channelId */

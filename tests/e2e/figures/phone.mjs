@@ -1,5 +1,5 @@
 // The section `phone` of ./do bench, which bench/README.md describes. Prints JSON.
-//   node tests/e2e/figures/phone.mjs [first warm unchanged channel back photos] [--trace]
+//   node tests/e2e/figures/phone.mjs [first warm unchanged channel back full photos] [--trace]
 import { readdirSync, readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { delay, until } from '../../integration/lib/cluster.mjs';
@@ -13,6 +13,7 @@ const IDLE_SAMPLES = 8; // longer than the pauses in which the web UI collects i
 const ROUNDS_MAX = 100;
 const PREFETCH_MS = 3000; // after which the offline copy has asked for its previews
 const PHOTOS = 12;
+const KEPT_MAX = 40; // conversations
 const [HOME, OTHER] = ['general', 'incidents'];
 
 const { values: { trace }, positionals } = parseArgs({ options: { trace: { type: 'boolean' } }, allowPositionals: true });
@@ -108,6 +109,26 @@ async function leave() {
   await idle();
 }
 
+const keptIds = () => page.evaluate(async () => {
+  const { copy } = await import(new URL('app.js', document.querySelector('script[type=module]').src));
+  return copy?.tails.all.map(({ channelId }) => channelId);
+});
+
+// Opens the demo's conversations, and then new ones, until the offline copy is full.
+async function fillCopy() {
+  const { channels } = await demo.maya.call('ListChannels', {});
+  for (let i = 0; (await keptIds())?.length < KEPT_MAX; i += 1) {
+    const channelId = channels[i]?.channelId ?? `project-${i}`;
+    if (!channels[i]) await demo.maya.send({ channelId, text: 'The first message' });
+    await switchTo(channelId);
+    await until(channelId, async () => (await keptIds()).includes(channelId));
+    if (!channels[i]) await demo.maya.send({ channelId, text: 'One that arrives live' });
+  }
+  await switchTo(HOME);
+  await delay(2 * PREFETCH_MS);
+  await idle();
+}
+
 async function viewPhotos() {
   await leave();
   const before = link.bytes.files;
@@ -137,7 +158,7 @@ try {
   const rows = {};
   if (wants('first')) rows.first = await measure('first', () => start(HOME));
   else await start(HOME);
-  if (wants('warm', 'unchanged', 'channel', 'back')) {
+  if (wants('warm', 'unchanged', 'channel', 'back', 'full')) {
     await until('the kept page', () => page.evaluate(() => caches.match('./').then(Boolean)));
     await page.evaluate(async () => { // what app.js does after a pause
       (await navigator.serviceWorker.ready).active.postMessage({ namedBy: [document.querySelector('script[type=module]').src] });
@@ -161,6 +182,11 @@ try {
     await leave();
     await author.send({ channelId: HOME, text });
     rows.warm = await measure('warm', () => start(HOME), text);
+  }
+  if (wants('full')) {
+    await fillCopy();
+    await leave();
+    rows.full = await measure('full', () => start(HOME));
   }
   if (wants('photos')) {
     await leave();

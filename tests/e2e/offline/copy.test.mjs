@@ -190,6 +190,19 @@ test('a reconnection that restarts the timeline closes neither the viewer nor th
   await go('general');
 });
 
+test('a lost role removes a channel that is neither open nor in the sidebar', async (t) => {
+  await go('elsewhere');
+  await kept('tail', 'elsewhere', 'hello');
+  await go('general');
+  await reload();
+  await current();
+  await root.send({ channelId: 'unread', text: 'after the first pass' });
+  await kept('tail', 'unread', 'after the first pass');
+  t.after(() => root.call('SetRoles', { userId: 'ann', roles: ['member'] }, RETRY).then(() => reload()).then(whole));
+  await root.call('SetRoles', { userId: 'ann', roles: [] }, RETRY);
+  await until('its removal', async () => await stored('tail', 'elsewhere') === '', { every: 250 });
+});
+
 test('the copy ends after 30 days without a connection, and when the clock is set back', async () => {
   await page.evaluate(() => { localStorage['raftogram.session'] = JSON.stringify({ ...JSON.parse(localStorage['raftogram.session']), expiresUnixMs: 9e12 }); });
   await reload({ isOffline: 'yes', shiftMs: 29 * DAY_MS });

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { deflateSync } from 'node:zlib';
 import WebSocket from 'ws';
+import { Tails } from '../../../web/offline/tails.js';
 import { connect } from '../../../web/raftogram.js';
 import { until } from '../../integration/lib/cluster.mjs';
 import { SlowLink } from '../lib/slow_link.mjs';
@@ -92,6 +93,31 @@ test('a conditional read sends only a changed result, after all checks', async (
   await root.call('DeleteChannel', params);
   await assert.rejects(read(changed.tag), { reason: 'CHANNEL_NOT_FOUND' });
   await assert.rejects(client.readIfChanged('CreateChannel', params, ''), TypeError);
+});
+
+test('unchanged tails are confirmed together, and no changed or lost one is', async (t) => {
+  globalThis.window = globalThis;
+  t.after(() => { delete globalThis.window; });
+  const { client, link, seen } = await dial(t);
+  const tails = new Tails(client, { put() {} });
+  const ids = Array.from({ length: 40 }, (_, i) => `kept-${i}`);
+  await Promise.all(ids.map((channelId) => root.call('CreateChannel', { channelId })));
+  await Promise.all(ids.map((channelId) => root.send({ channelId, text: 'x' }).then(() => tails.read(channelId, 1, true))));
+  const confirm = () => tails.confirm(ids.map((id) => ({ tail: tails.get(id), listedLast: 1 })));
+  seen.sent.length = link.bytes.up = link.bytes.down = 0;
+  assert.deepEqual([await confirm(), seen.sent], [ids, ['CheckReads']]);
+  assert.ok(link.bytes.up + link.bytes.down < 1200);
+  await root.send({ channelId: ids[0], kind: 'DELETE', targetSequence: 1 });
+  await root.call('DeleteChannel', { channelId: ids[1] });
+  assert.deepEqual(await confirm(), ids.slice(2));
+  tails.unload();
+});
+
+test('CheckReads refuses writes and invalid lists', async () => {
+  const check = (more) => root.call('CheckReads', { method: 'ReadHistory', shared: {}, each: { channelId: ['none', 7] }, ...more });
+  assert.deepEqual(await check(), { tags: ['', ''] });
+  for (const more of [{ method: 'DeleteChannel' }, { method: 1 }, { shared: null }, { shared: { x: 'x'.repeat(300) } }, { each: [] },
+    { each: { channelId: ['a'], limit: [] } }, { each: { channelId: Array(101).fill('a') } }]) await assert.rejects(check(more), { code: -32602 });
 });
 
 test('a start takes one connection, and only reads go out with Authenticate', async (t) => {
