@@ -536,3 +536,19 @@ describe('ways in', needsRelay(), () => {
     assert.match(await outcomeOf(own(linked, 'SetEmail', { email })), /^UNAUTHENTICATED/);
   });
 });
+
+test('after an erasure, a provider that states no scopes admits newcomers while the team has no addresses', async (t) => {
+  provider = await MockProvider.start();
+  provider.omitsScope = true;
+  team = await Team.create({ size: 1, extra: `  oidc: {issuer: "${provider.url}", client_id: chat}\nhttp: {public_url: "${PUBLIC_URL}"}\n` });
+  t.after(() => Promise.all([team.destroy(), provider.down()]));
+  [node] = (await team.start()).cluster.nodes;
+  await admin('FinalizeUpgrade');
+  const arrive = (sub) => new Browser(node, provider).logIn({ sub, preferred_username: sub, roles });
+  await erase(await arrive('leaver'));
+  assert.equal(sessionOf(await arrive('leaver')), undefined);
+  assert.equal((await arrive('first')).userId, 'first');
+  await unclaimed(somebody());
+  assert.match((await arrive('second')).error, /needs your mail address/);
+  assert.equal((await arrive('first')).userId, 'first');
+});
