@@ -8,8 +8,10 @@
 
 #include <pthread.h>
 
-#define RESET_QUEUE_MAX 16384
-#define RESET_QUEUE_SHARE_MAX 256 /* of one owner */
+/* Each hold is an open call, so both stay well below the defaults of limits.max_calls and
+ * limits.per_client.calls, which logins need too. */
+#define RESET_QUEUE_MAX 1024
+#define RESET_QUEUE_SHARE_MAX 64 /* of one owner */
 
 struct reset_hold {
     struct list link;

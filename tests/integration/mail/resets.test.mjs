@@ -2,7 +2,7 @@
 // Long: hashes some dozen passwords.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { Team, bearer } from '../lib/accounts.mjs';
+import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { exchange } from '../lib/http.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
@@ -12,6 +12,7 @@ import { HTTP_SECTION } from './mailing.mjs';
 const SHARE = 128;
 const INVITES_MAX = 1000;
 const HOLD_MS = 100;
+const CLIENT_CALLS = 256; // limits.per_client.calls
 const SAMPLES = 32;
 const at = (name) => `${name}@example.com`;
 const times = (count, make) => Array.from({ length: count }, (_, i) => make(i));
@@ -78,6 +79,14 @@ describe('requests for resets', needsRelay(), () => {
     t.diagnostic(`medians: ${median(known).toFixed(2)} ms if it is mailed, and ${median(unknown).toFixed(2)} ms if not`);
     assert.ok(median(known) < 3 * median(unknown) + 5);
     assert.ok(Math.min(...known, ...unknown) >= HOLD_MS);
+  });
+
+  test("held requests are refused before they use up their address's calls", async () => {
+    const attempt = () => outcomeOf(team.grpc(node, {}, 'RequestPasswordReset', { login: 'nobody' }));
+    await until('a refusal', async () => {
+      const [outcomes] = await Promise.all([Promise.all(times(CLIENT_CALLS - 16, attempt)), team.login('root')]);
+      return outcomes.includes('RESOURCE_EXHAUSTED OVERLOADED');
+    });
   });
 
   test("an address that stalls holds up nobody else's reset, and links that end meanwhile are not sent", async () => {
