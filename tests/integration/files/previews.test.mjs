@@ -5,7 +5,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { request } from 'node:http';
 import { after, before, test } from 'node:test';
 import { Team } from '../lib/accounts.mjs';
-import { delay, until } from '../lib/cluster.mjs';
+import { until } from '../lib/cluster.mjs';
 import { download, upload, verdictOf } from '../lib/files.mjs';
 import { blackPng, png, sizeOf } from '../lib/images.mjs';
 import { metric } from '../lib/prometheus.mjs';
@@ -142,13 +142,22 @@ test('a slow decode yields to a lighter caller, also for a file that the heavy o
 
 test('a slow image that has yielded for 5 s runs to its end, but the next one yields again', async () => {
   const di = await team.join('di');
-  const light = async () => verdictOf(await get(await put(blackPng(1, 1), di), 400, di));
+  const light = async () => {
+    const fileId = await put(blackPng(1, 1), di);
+    const verdict = verdictOf(await get(fileId, 400, di));
+    await team.call(di, 'DiscardUpload', { channelId: 'a', fileId });
+    return verdict;
+  };
   const { id, response } = await freezeDecoder();
-  assert.equal(await light(), '200');
-  const pid = await stopDecoder();
-  await delay(5000); // the limit itself
-  const waiting = light();
-  await until('its protection', async () => await valueOf('protected_total') === 1);
+  let waiting = light();
+  const pid = await until('a run that does not yield', async () => {
+    assert.equal(await waiting, '200');
+    const [stopped, yields] = [await stopDecoder(), await valueOf('preempted_total')];
+    const hasYielded = async () => await valueOf('preempted_total') > yields;
+    waiting = light();
+    await until('a decision', async () => await valueOf('protected_total') === 1 || hasYielded(), { every: 100 });
+    return !await hasYielded() && stopped;
+  });
   process.kill(pid, 'SIGCONT');
   assert.deepEqual([verdictOf(await response), await waiting], ['200', '200']);
   const next = await freezeDecoder();
