@@ -188,7 +188,9 @@ const details = new Details({
   client, login, channels, conversations, attention, noticeSettings, people, timeline, sidebar, trash, goTo, onMoved: moved,
 });
 const search = new SearchControls({ client, channels, timeline, person, ask: openSearchBox });
-const commands = new CommandRunner({ client, login, channels, details, search, bots: apps.commands, send, goTo, onProfileChange: () => people.renamed() });
+/** @type {CommandRunner} */
+const commands = new CommandRunner({ client, login, channels, details, search, bots: apps.commands, send, goTo, onProfileChange: () => people.renamed() },
+  (channelId) => openProvisional(parts, channelId));
 const composer = new Composer({
   client,
   memory,

@@ -42,7 +42,7 @@ function accessSection({ client, ownUserId }, user, redraw, news) {
 }
 
 /**
- * Says what has not been handed over.
+ * Says what has not been handed over. Resolves to null if the user cancels the wait for a connection.
  * @param {Admin['client']} client
  * @param {string} userId
  */
@@ -56,7 +56,8 @@ async function leftoversOf(client, userId) {
       hooks.length === 0 ? 'They have no webhooks.' : `It destroys ${hooks.length < HOOKS_MAX ? '' : 'at least '}${plural(hooks.length, 'webhook')} that nobody has adopted.`,
       bots.length === 0 ? '' : `${plural(botTokens.length, 'token')} that they may have a copy of will keep working, for ${named}.`,
     ].join(' ').trim();
-  } catch (error) {
+  } catch (/** @type {any} */ error) {
+    if (error.reason === 'CANCELLED') return null;
     return `It destroys the webhooks that nobody has adopted, and their bots’ tokens keep working. These could not be listed. ${describe(error)}`;
   }
 }
@@ -67,6 +68,8 @@ async function leftoversOf(client, userId) {
  * @param {Redraw} redraw
  */
 async function erase({ client }, { userId, isErased }, redraw) {
+  const leftovers = isErased ? '' : await leftoversOf(client, userId);
+  if (leftovers === null) return;
   const messages = make('input', { type: 'checkbox', id: 'erase-messages' });
   const typed = input('erase-username', { required: '', autocomplete: 'off', autocapitalize: 'none' });
   let isDone = false;
@@ -81,7 +84,7 @@ async function erase({ client }, { userId, isErased }, redraw) {
     ? { title: `Delete the messages of @${userId}?`, text: 'This cannot be undone. It deletes all their texts, reactions and files.', submit: 'Delete messages' }
     : {
       title: `Erase @${userId}?`,
-      text: `This cannot be undone. It removes their name, address, picture, logins and memberships, and the private channels with no other member. The username stays in old messages, and is never given out again. ${await leftoversOf(client, userId)}`,
+      text: `This cannot be undone. It removes their name, address, picture, logins and memberships, and the private channels with no other member. The username stays in old messages, and is never given out again. ${leftovers}`,
       submit: 'Erase',
     };
   await askAndDo({ id: 'erase', ...question, look: 'danger', action },

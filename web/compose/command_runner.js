@@ -23,11 +23,18 @@ const CHOICES_MAX = 50;
 
 export class CommandRunner {
   #parts;
+  #start;
   /** @type {Set<string>} the commands that are running, so that a second Enter repeats none */
   #running = new Set();
 
-  /** @param {import('./commands.js').Parts} parts */
-  constructor(parts) { this.#parts = parts; }
+  /**
+   * @param {import('./commands.js').Parts} parts
+   * @param {(channelId: string) => Promise<void>} start gives a provisional conversation, and its box, the real id
+   */
+  constructor(parts, start) {
+    this.#parts = parts;
+    this.#start = start;
+  }
 
   /**
    * The commands to suggest. A whole name gets none, so that Enter runs it.
@@ -103,7 +110,8 @@ export class CommandRunner {
   async #run(command, rest, box) {
     const problem = obstacleOf(command, { ...box, isLoggedIn: this.#parts.login.subject !== '' }) || misuseOf(command, rest);
     if (problem) throw new Error(problem);
-    if (command.botId && isProvisional(box.channelId)) throw new Error('this conversation had not started yet. Enter it again once it has');
+    const { channelId } = box;
+    if (command.botId && isProvisional(channelId)) await held('RunCommand', () => this.#start(channelId));
     if (command.write) {
       box.post(command.write(rest));
       return;

@@ -42,6 +42,7 @@ export class Composer {
   #thread = null; // what enterThread() was given
   #terms = { isAllowed: true, label: '', reason: '', refusals: {} }; // see allow()
   #isFull = false;
+  #entered = new Set(); // the places of the commands that are running
 
   constructor({ client, memory, timeline, person, files, commands, maySend, onSend, onEdit, onType, onDraft }) {
     this.#commands = commands;
@@ -233,13 +234,14 @@ export class Composer {
     if (this.#button.disabled || !this.#drafts) return;
     const draft = this.#drafts.text;
     const written = this.#field.value.trimEnd();
-    const { place } = this;
+    const place = { ...this.place };
     if (this.#drafts.edit) {
       this.#submitEdit(written);
       return;
     }
+    this.#entered.add(place);
     this.#commands.enter(withEmoji(written), {
-      channelId: place.channelId,
+      get channelId() { return place.channelId; },
       written,
       isInThread: place.thread !== 0,
       hasFiles: this.#files.at(place).length > 0,
@@ -248,8 +250,11 @@ export class Composer {
       clear: () => this.#clear(place, draft),
       ask: (...notice) => this.#status.ask(...notice),
       tell: (text) => this.tell(place, text),
-    });
+    }).finally(() => this.#entered.delete(place));
   }
+
+  // A provisional conversation has got its real id.
+  started(oldId, newId) { for (const place of this.#entered) if (place.channelId === oldId) place.channelId = newId; }
 
   #submitEdit(written) {
     const { sequence, original } = this.#drafts.edit;

@@ -9,6 +9,7 @@ import { CALL_OPTIONS } from './forms.js';
 /**
  * @typedef {object} Notice
  * @property {() => void} show
+ * @property {() => Promise<boolean>} reconfirm asks if the user may no longer expect the call, and resolves to whether it has
  * @property {() => void} begin the call can no longer be cancelled
  * @property {(error?: any) => void} end
  */
@@ -20,12 +21,14 @@ export const UNHELD = { ...CALL_OPTIONS, isUnheld: true };
 const PROVEN_MS = 250; // a response that recent stands in for the probe
 const PAUSE_MS = 1000;
 const OF_BOTS = ['RunCommand', 'PressButton']; // their ids make them repeatable
+const IRREVERSIBLE = ['EraseUser', 'PurgeChannel', 'DeleteChannel', 'MakeChannelPrivate', 'FinalizeUpgrade'];
 const ANONYMOUS = ['Login', 'Register', 'RequestPasswordReset', 'ConfirmEmail'];
 
 /** By method. */
 export const LABELS = new Map(Object.entries({
   'Creating a channel': 'CreateChannel CreatePrivateChannel',
-  'Changing a channel': 'UpdateChannel SetChannelPolicy SetChannelDefault SetChannelOwner ArchiveChannel MakeChannelPrivate',
+  'Changing a channel': 'UpdateChannel SetChannelPolicy SetChannelDefault SetChannelOwner ArchiveChannel',
+  'Making a channel private': 'MakeChannelPrivate',
   'Removing messages': 'PurgeChannel',
   'Deleting a channel': 'TrashChannel DeleteChannel',
   'Restoring a channel': 'RestoreChannel',
@@ -62,7 +65,7 @@ let respondedAtMs = -Infinity;
  * @param {() => Promise<Result>} attempt
  * @returns {Promise<Result>}
  */
-export async function held(method, attempt) {
+export async function held(method, attempt, isIrreversible = false) {
   if (!host) return attempt();
   const { client, notify } = host;
   const [isOfBot, isAnonymous] = [OF_BOTS.includes(method), ANONYMOUS.includes(method) || tab.isLocked || !session.identity];
@@ -70,11 +73,12 @@ export async function held(method, attempt) {
   const notice = notify({ label: LABELS.get(method) ?? '', isOfBot, isAnonymous, cancel: () => controller.abort() });
   /** @type {any} */
   let doubt;
-  const isDown = isAnonymous ? tab.connection.shown === 'lost' : !tab.isConnected;
-  for (let mustProbe = isDown || (!isAnonymous && performance.now() - respondedAtMs > PROVEN_MS); ; mustProbe = true) {
-    const timer = setTimeout(notice.show, isDown ? 0 : DEFER_MS + client.slackMs);
+  const isDown = () => (isAnonymous ? tab.connection.shown === 'lost' : !tab.isConnected);
+  for (let mustProbe = isDown() || (!isAnonymous && performance.now() - respondedAtMs > PROVEN_MS); ; mustProbe = true) {
+    const timer = setTimeout(notice.show, isDown() ? 0 : DEFER_MS + client.slackMs);
     if (mustProbe) await probe(client, isAnonymous, controller.signal);
     clearTimeout(timer);
+    if (isIrreversible && !controller.signal.aborted && await notice.reconfirm()) continue; // the connection may be gone again
     try {
       notice.begin();
       if (controller.signal.aborted) throw doubt ?? Object.assign(new Error('cancelled'), { code: Status.CANCELLED, reason: 'CANCELLED' });
@@ -105,6 +109,8 @@ export function holdCalls(client, notify) {
   const call = /** @type {(method: string, params?: object, options?: any) => Promise<any>} */ (client.call.bind(client));
   host = { client, notify };
   client.on(/** @type {any} */ ('received'), () => { respondedAtMs = performance.now(); });
-  client.call = /** @type {typeof call} */ (method, params, options) =>
-    (LABELS.has(method) && !options?.isUnheld ? held(method, () => call(method, params, options)) : call(method, params, options));
+  client.call = /** @type {typeof call} */ (method, params, options) => {
+    if (!LABELS.has(method) || options?.isUnheld) return call(method, params, options);
+    return held(method, () => call(method, params, options), IRREVERSIBLE.includes(method));
+  };
 }

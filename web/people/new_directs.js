@@ -11,8 +11,14 @@ const PREFIX = `${SEPARATOR}to${SEPARATOR}`;
 /** @param {unknown} channelId */
 export const isProvisional = (channelId) => typeof channelId === 'string' && channelId.startsWith(PREFIX);
 
+/** @param {string} channelId The user who has started it comes first. */
+const idsOf = (channelId) => channelId.slice(PREFIX.length).split(SEPARATOR).filter(Boolean);
+
 /** @param {string} channelId */
-const peopleOf = (channelId) => channelId.slice(PREFIX.length).split(SEPARATOR).filter(Boolean);
+const peopleOf = (channelId) => idsOf(channelId).slice(1);
+
+/** @type {(channelId: string, userId: string) => boolean} An address outlasts a login. */
+export const isOfOtherUser = (channelId, userId) => isProvisional(channelId) && idsOf(channelId)[0] !== userId;
 
 /** @param {string} channelId */
 export function provisionalChannel(channelId) {
@@ -33,5 +39,5 @@ export const realChannel = async (client, channelId) => (await client.call('Open
 export async function openDirect({ client, channels }, userIds) {
   const opened = await promptly(() => client.call('OpenDirect', { userIds }, CALL_OPTIONS));
   if (opened) channels.add(opened.channel, true);
-  return (opened?.channel ?? channels.directWith(userIds))?.channelId ?? PREFIX + userIds.filter((userId) => userId !== tab.name).sort().join(SEPARATOR);
+  return (opened?.channel ?? channels.directWith(userIds))?.channelId ?? PREFIX + [tab.name, ...userIds.filter((userId) => userId !== tab.name).sort()].join(SEPARATOR);
 }

@@ -13,6 +13,8 @@ import { changeMembers, leaveForGood, setTopic } from './shared_changes.js';
 import { UNHELD } from '../lib/held_calls.js';
 import { isProvisional, realChannel } from '../people/new_directs.js';
 import { loadSettings, withChange } from '../notifications/hours.js';
+import { SenderLease } from '../compose/sender_lease.js';
+import { Status } from '../raftogram.js';
 import { nameText } from '../people/names.js';
 
 /** @typedef {import('../app.js').Parts} Parts */
@@ -117,6 +119,23 @@ async function send(parts, action) {
   });
 }
 
+const APPENDED = ['topic', 'members', 'notifications'];
+const lease = new SenderLease();
+
+/** @type {typeof send} A slower tab would repeat an appended action after its successor. */
+async function sendInTurn(parts, action) {
+  const leased = memory.ofSubject('/actions');
+  const mustWait = APPENDED.includes(action.kind) && !lease.take(leased) && action.isDeferred;
+  if (mustWait) throw Object.assign(new Error('another tab is sending'), { code: Status.UNAVAILABLE });
+  try {
+    return await send(parts, action);
+  } catch (/** @type {any} */ error) {
+    throw error.message?.includes('channels_per_day') ? new Error(explain(error)) : error; // waiting would hold up the queue
+  } finally {
+    lease.release(leased);
+  }
+}
+
 /** @param {Parts} parts */
 export function startActions(parts) {
   const { client, attention, sidebar } = parts;
@@ -133,7 +152,7 @@ export function startActions(parts) {
   actions.start({
     storage: memory,
     canSend,
-    send: (action) => send(parts, action),
+    send: (action) => sendInTurn(parts, action),
     onTaken: () => attention.refresh(),
     onRefused({ kind, args }, error) {
       const failure = KINDS[kind]?.failure(args);

@@ -1,6 +1,7 @@
 // Shows that a call of lib/held_calls.js waits, and reports those whose tab has ended meanwhile.
 import { newClientMessageId } from '../raftogram.js';
 import { alertWith } from '../compose/send_alerts.js';
+import { confirmed } from '../lib/confirm.js';
 import { WAITING } from '../lib/connection.js';
 import { make } from '../lib/dom.js';
 import { explain } from '../lib/format.js';
@@ -13,12 +14,13 @@ import { tab } from '../store/state.js';
 /** @typedef {{id: string, label: string, isSent?: boolean}} Note all that is stored of a call */
 
 const NOTES_MAX = 50;
+const EXPECTED_MS = 60000; // by the wall clock, which also runs while the device sleeps
 const REPLY_MS = 1500; // for other tabs to name their calls
 
 /** @type {Set<string>} the notes that are known to have a tab */
 const claimed = new Set();
-/** @type {Set<string>} */
-const own = new Set();
+/** @type {Map<string, () => void>} cancels each call of this tab */
+const own = new Map();
 const tabs = new BroadcastChannel('raftogram.held');
 /** @type {() => Note[]} */
 const notes = () => memory.heldCalls;
@@ -48,7 +50,12 @@ function notify({ label, isOfBot, isAnonymous, cancel }) {
   let element;
   /** @param {Note[]} note */
   const store = (...note) => { if (!isAnonymous) memory.heldCalls = [...notes().filter((other) => other.id !== id), ...note].slice(-NOTES_MAX); };
-  own.add(id);
+  const hide = () => {
+    if (element instanceof HTMLDialogElement) element.close('begun');
+    element?.remove();
+  };
+  let agreed = { atMs: Date.now(), dialogs: [...document.querySelectorAll('dialog:modal:not(#held-dialog)')] };
+  own.set(id, cancel);
   store({ id, label });
   return {
     show() {
@@ -56,11 +63,17 @@ function notify({ label, isOfBot, isAnonymous, cancel }) {
       element = isOfBot ? alertWith(`${label}: waiting for a connection…`, 'Cancel', cancel) : showDialog(label, cancel);
       if (isOfBot) element.lastChild?.remove(); // “Dismiss” would be taken for cancelling
     },
+    async reconfirm() {
+      if (Date.now() - agreed.atMs < EXPECTED_MS && agreed.dialogs.every((dialog) => dialog.matches(':modal'))) return false;
+      hide();
+      if (!await confirmed({ title: 'Do you still want this?', text: `${label} had to wait for the connection. It cannot be undone.`, action: 'Continue' })) cancel();
+      agreed = { atMs: Date.now(), dialogs: [] };
+      return true;
+    },
     begin() {
       if (element && !isAnonymous && !notes().some((note) => note.id === id)) cancel(); // it was reported while this tab was suspended
       store({ id, label, isSent: true });
-      if (element instanceof HTMLDialogElement) element.close('begun');
-      element?.remove();
+      hide();
     },
     end(error) {
       own.delete(id);
@@ -88,7 +101,8 @@ export function startHeldCalls({ client }) {
   holdCalls(client, notify);
   tabs.onmessage = ({ data }) => {
     if (data) claimed.add(data);
-    else for (const id of own) tabs.postMessage(id);
+    else for (const id of own.keys()) tabs.postMessage(id);
   };
+  watch(() => tab.isLocked, (isLocked) => { if (isLocked) own.forEach((cancel) => cancel()); });
   watch(() => [memory.subject, tab.isLocked, tab.isConnected], reportEnded);
 }

@@ -5,6 +5,7 @@ import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
 import { Panel } from '../lib/panel.js';
 import { threadInAddress } from '../messages/message_rows.js';
+import { isOfOtherUser } from '../people/new_directs.js';
 import { flush, watch } from '../store/effects.js';
 import { place, tab } from '../store/state.js';
 import { dropRepeat, pushAddress, replaceAddress, returnTo } from '../lib/trail.js';
@@ -32,6 +33,7 @@ export function placeInAddress() {
 export function showChannel() {
   if (tab.isLocked) return;
   const { timeline, people, composer, search } = parts;
+  if (isOfOtherUser(placeInAddress().channelId, memory.subject)) replaceAddress('#');
   const { channelId, sequence, name, fileId } = placeInAddress();
   if (fileId !== undefined) {
     if (!tab.isIdentified) return; // the address must outlast the login

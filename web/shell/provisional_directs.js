@@ -22,6 +22,7 @@ export async function openProvisional(parts, channelId) {
   });
   await parts.outbox.loaded;
   parts.channels.add(channel, true);
+  parts.composer.started(channelId, channel.channelId);
   parts.departures.moved(channelId, channel.channelId);
   listProvisional(parts);
 }

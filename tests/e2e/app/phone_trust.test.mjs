@@ -9,6 +9,7 @@ import { PHONE } from '../lib/demo.mjs';
 import { openDetails } from '../lib/details.mjs';
 import { RETRY, office, press, see } from '../lib/office.mjs';
 import { fromAccountMenu, searchMessages } from '../lib/sidebar.mjs';
+import { makeCuttable } from '../lib/cut_socket.mjs';
 
 const PHOTO = fileURLToPath(new URL('../../../web/push/icon-192.png', import.meta.url));
 
@@ -24,35 +25,13 @@ const link = (channelId) => `#sidebar a[href="#${channelId}"]`;
 // Ann's page, whose connection can be cut.
 async function open(address, viewport) {
   const page = await scene.open(scene.ann, 'health');
-  const sockets = [];
-  let isCut = false;
   if (viewport) await page.setViewportSize(viewport);
   await page.clock.install();
   await page.addInitScript(() => {
     navigator.setAppBadge = async (count) => { window.badge = count; };
     window.Notification = { permission: 'default', async requestPermission() { return Object.assign(this, { permission: 'granted' }).permission; } };
   });
-  await page.routeWebSocket(/\/ws$/, (socket) => {
-    if (isCut) {
-      socket.close();
-      return;
-    }
-    const server = socket.connectToServer();
-    sockets.push(server, socket);
-    // Playwright would also forward to a closed socket, which the browser logs as an error.
-    socket.onMessage((frame) => sockets.includes(server) && !page.isSilent && server.send(frame));
-  });
-  page.cut = async () => {
-    isCut = true;
-    await Promise.all(sockets.splice(0).map((socket) => socket.close()));
-    await page.evaluate(async () => { window.client = (await window.importApp()).client; });
-    await page.waitForFunction(() => window.client.state !== 'open');
-  };
-  page.reconnect = () => {
-    isCut = false;
-    page.isSilent = false;
-    return page.evaluate(() => window.dispatchEvent(new Event('online')));
-  };
+  await makeCuttable(page);
   await page.goto(scene.team.url + address);
   await page.locator(link('general')).waitFor({ state: 'attached' });
   page.complaints = page.complaints.filter((text) => !text.includes('404')); // the icon of /health
