@@ -3,7 +3,6 @@
 #include "base/errors.h"
 #include "common/jsonrpc_input.h"
 #include "common/params.h"
-#include "dispatch/compression.h"
 #include "ws_internal.h"
 #include "json/json.h"
 
@@ -418,7 +417,7 @@ static void run_request(struct ws_reply *reply, const struct jsonrpc_request *re
         return;
     }
     reply->is_compressed =
-        json_is_true(json_object_get(envelope, "compress")) && dispatch_may_compress(method);
+        json_is_true(json_object_get(envelope, "compress")) && method->is_compressible;
     ProtobufCMessage *message;
     struct json_error fault;
     bool is_text = false;

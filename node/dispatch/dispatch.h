@@ -192,6 +192,7 @@ struct dispatch_method {
     bool has_effects;     /* a mutation, or a change to the cluster: it cannot simply be repeated */
     bool is_probe;        /* served at every capacity limit */
     bool has_text_encoding; /* its JSON request may have `encoding` */
+    bool is_compressible;   /* a frontend may compress its response */
     enum dispatch_request_size request_size;
     const char *http_hint;        /* the error that names its own HTTP route; NULL: it has none */
     const struct method_row *row; /* private to dispatch and the services */

@@ -125,6 +125,9 @@ enum method_flag {
     METHOD_TEXT_ENCODING = 1 << 19,   /* its JSON request may have `encoding` */
     /* It does not count toward bytes_per_day: it has another limit, or must always work. */
     METHOD_NO_ALLOWANCE = 1 << 24,
+    /* Of a read. A compressed size tells how much one part of a text resembles another, so no
+     * response may have a credential, or messages of more than one channel. */
+    METHOD_COMPRESSIBLE = 1 << 25,
 };
 
 /* The functions of a method that answers with a stream (streams.c). Each call has a thread, so that
@@ -178,7 +181,7 @@ static inline bool method_refuses_guests(const struct method_row *row)
 
 /* ---- services ---- */
 
-#define SERVICES_MAX 32
+#define SERVICES_MAX 48
 #define SERVICE_TABLES_MAX 8
 
 /* A feature, as dispatch sees it. Every function is optional, and gets the service's state. */

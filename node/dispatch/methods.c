@@ -1,6 +1,5 @@
 /* The method table, made from the services' rows and the descriptors of proto/. */
 #include "base/check.h"
-#include "dispatch/compression.h"
 #include "dispatch/dispatch_internal.h"
 #include "phalanx/kv.pb-c.h"
 #include "raftogram/v1/accounts.pb-c.h"
@@ -62,6 +61,7 @@ static void add_method(const struct method_row *row)
         .has_effects = (row->flags & (METHOD_WRITES | METHOD_CHANGES_CLUSTER)) != 0,
         .is_probe = (row->flags & METHOD_PROBE) != 0,
         .has_text_encoding = (row->flags & METHOD_TEXT_ENCODING) != 0,
+        .is_compressible = (row->flags & METHOD_COMPRESSIBLE) != 0,
         .request_size = row->request_size,
         .http_hint = row->http_hint,
         .row = row,
@@ -124,9 +124,4 @@ const struct dispatch_method *dispatch_method_by_name(const char *name)
         }
     }
     return NULL;
-}
-
-bool dispatch_may_compress(const struct dispatch_method *method)
-{
-    return (method->row->flags & METHOD_COMPRESSIBLE) != 0;
 }

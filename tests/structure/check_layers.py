@@ -78,7 +78,7 @@ ONLY_HEADERS = {
                                       "node/dispatch/jobs.h"},
     ("frontend_grpc", "frontend_common"): {"frontends/common/download.h", "frontends/common/errand.h",
                                            "frontends/common/upload.h"},
-    ("frontend_ws", "dispatch"): {"node/dispatch/compression.h", "node/dispatch/order.h"},
+    ("frontend_ws", "dispatch"): {"node/dispatch/order.h"},
     ("frontend_http", "frontend_ws"): {"frontends/ws/ws.h"},
     ("frontend_http", "frontend_mcp"): {"frontends/mcp/mcp.h"},
     ("frontend_mcp", "dispatch"): {"node/dispatch/dispatch.h"},

@@ -75,6 +75,9 @@ enum account_flag {
     ACCOUNT_IS_GUEST = 1 << 8,     /* the roles count for nothing (guests/guest.h) */
     ACCOUNT_HAS_PROVEN_EMAIL = 1 << 9,   /* see account_has_proven_email() (mail/mail.h) */
     ACCOUNT_HAS_SECOND_FACTOR = 1 << 10, /* second_factor/second_factor.h */
+    /* From format 12 on: disabling has once withdrawn the proof of its address, so only
+     * ACCOUNT_HAS_PROVEN_EMAIL counts. */
+    ACCOUNT_NEEDS_EMAIL_PROOF = 1 << 15,
 };
 
 struct account {
@@ -271,6 +274,9 @@ enum account_option {
     ACCOUNT_WITH_EXISTING = 1 << 7, /* user_id is an account, which the source then stands for */
     ACCOUNT_WITH_GUEST = 1 << 8,
     ACCOUNT_WITH_MAIL = 1 << 9,
+    /* Of ACCOUNT_ENROL, from format 12 on: `email` can only refuse a newcomer, and is not stored.
+     */
+    ACCOUNT_WITH_UNVERIFIED_EMAIL = 1 << 20,
 };
 
 /* Apply knows no configuration, so a change brings what it needs of it. */

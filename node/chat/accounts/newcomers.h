@@ -19,10 +19,6 @@ struct chat;
  * nodes of 0.2.0 must get the same result from the command. Any thread. */
 bool chat_refuses_newcomer(struct chat *chat, const struct account_change *change);
 
-/* An option of ACCOUNT_ENROL beside those of account.h, from COMMAND_RESTRICTIONS_FORMAT on:
- * `email` can only refuse a newcomer, and is not stored. */
-#define ACCOUNT_WITH_UNVERIFIED_EMAIL (1u << 20)
-
 /* False if no address can restrict a newcomer. An erased identity counts, since its hash looks like
  * that of an address. Any thread. */
 bool chat_restricts_addresses(struct chat *chat);

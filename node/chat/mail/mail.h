@@ -21,10 +21,6 @@
 #define MAIL_PURPOSE_BYTES_MAX 32
 #define MAIL_FAILURE_BYTES_MAX 200
 
-/* An account flag from format 12 on: disabling has once withdrawn the proof of its address, so only
- * ACCOUNT_HAS_PROVEN_EMAIL counts. mail_records.c keeps enum account_flag off this bit. */
-#define ACCOUNT_NEEDS_EMAIL_PROOF (UINT64_C(1) << 15)
-
 /* True if ConfirmEmail, a redeemed mailed invite or single sign-on has proven the address. An
  * account that single sign-on has created never had another source. */
 static inline bool account_has_proven_email(const struct account *account)

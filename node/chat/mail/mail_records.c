@@ -2,35 +2,7 @@
 #include "chat/mail/mail.h"
 #include "chat/records/record_type.h"
 
-#include <assert.h>
-
 #define TIMES_BYTES_MAX (MAIL_PER_HOUR_MAX * sizeof(uint64_t))
-
-/* Only compiled. C cannot iterate over an enum, so -Wswitch demands a line for each new flag. */
-__attribute__((unused)) static void assert_distinct_flags(enum account_flag flag)
-{
-#define DISTINCT(name)                                                                           \
-    case name: {                                                                                 \
-        static_assert(((name)&ACCOUNT_NEEDS_EMAIL_PROOF) == 0, #name " reuses a bit of mail.h"); \
-    } break
-#pragma GCC diagnostic push
-#pragma GCC diagnostic error "-Wswitch"
-    switch (flag) {
-        DISTINCT(ACCOUNT_IS_BOT);
-        DISTINCT(ACCOUNT_IS_DISABLED);
-        DISTINCT(ACCOUNT_IS_EXTERNAL);
-        DISTINCT(ACCOUNT_HAS_OWN_NAME);
-        DISTINCT(ACCOUNT_IS_ERASED);
-        DISTINCT(ACCOUNT_IS_UNCLAIMED);
-        DISTINCT(ACCOUNT_IS_QUIET);
-        DISTINCT(ACCOUNT_IS_ERASING);
-        DISTINCT(ACCOUNT_IS_GUEST);
-        DISTINCT(ACCOUNT_HAS_PROVEN_EMAIL);
-        DISTINCT(ACCOUNT_HAS_SECOND_FACTOR);
-    }
-#pragma GCC diagnostic pop
-#undef DISTINCT
-}
 
 static const struct record_field pending_fields[] = {
     RECORD_FIELD(mail_pending, email, ACCOUNT_EMAIL_BYTES_MAX, MEANS_TEXT),

@@ -1,7 +1,6 @@
 /* Finding, creating and administering accounts. */
 #include "base/errors.h"
 #include "base/unconst.h"
-#include "dispatch/compression.h"
 #include "dispatch/handler.h"
 #include "dispatch/login/account_status.h"
 #include "dispatch/login/readable_id.h"

@@ -3,7 +3,6 @@
 #include "base/unconst.h"
 #include "chat/attention/attention_queries.h"
 #include "chat/messages/records.h"
-#include "dispatch/compression.h"
 #include "services/attention/attend.h"
 
 #define TEXT_BYTES_MAX (8u << 10) /* so that all pins fit into one response */

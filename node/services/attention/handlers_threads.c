@@ -1,7 +1,6 @@
 /* ReadThread, GetThreads and FollowThread. */
 #include "base/errors.h"
 #include "chat/attention/attention_queries.h"
-#include "dispatch/compression.h"
 #include "services/attention/attend.h"
 
 #include <stdlib.h>

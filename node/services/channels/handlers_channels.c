@@ -4,7 +4,6 @@
 #include "chat/attention/attention_queries.h"
 #include "chat/make_private/move_queries.h"
 #include "dispatch/access/sender_claims.h"
-#include "dispatch/compression.h"
 #include "dispatch/handler.h"
 #include "dispatch/subscriptions/channel_rows.h"
 #include "services/channels/channel_query.h"

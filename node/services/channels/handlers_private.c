@@ -7,7 +7,6 @@
 #include "base/unconst.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/attention/join_change.h"
-#include "dispatch/compression.h"
 #include "dispatch/handler.h"
 #include "dispatch/subscriptions/channel_rows.h"
 #include "services/attention/attention.h"

@@ -3,7 +3,6 @@
 #include "base/text_file.h"
 #include "base/unconst.h"
 #include "chat/groups/group_queries.h"
-#include "dispatch/compression.h"
 #include "dispatch/handler.h"
 #include "dispatch/login/account_fields.h"
 #include "raftogram/v1/accounts.pb-c.h"

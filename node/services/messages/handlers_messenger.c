@@ -5,7 +5,6 @@
 #include "chat/files/file.h"
 #include "chat/messages/history.h"
 #include "dispatch/access/sender_claims.h"
-#include "dispatch/compression.h"
 #include "dispatch/handler.h"
 #include "services/attention/attention.h"
 #include "services/guests/guests.h"

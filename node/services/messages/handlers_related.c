@@ -1,7 +1,6 @@
 /* ReadRelated: what came after messages and is about them. */
 #include "base/errors.h"
 #include "chat/messages/records.h"
-#include "dispatch/compression.h"
 #include "dispatch/handler.h"
 
 #include <inttypes.h>

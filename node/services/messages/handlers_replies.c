@@ -1,6 +1,5 @@
 /* ReadReplies. Replies have no index, so that it works for all stored messages: it scans. */
 #include "base/errors.h"
-#include "dispatch/compression.h"
 #include "dispatch/handler.h"
 
 #include <stdlib.h>

@@ -1,6 +1,5 @@
 /* MarkRead and ListUnread. */
 #include "base/errors.h"
-#include "dispatch/compression.h"
 #include "dispatch/handler.h"
 #include "dispatch/subscriptions/channel_rows.h"
 
