@@ -47,8 +47,8 @@
  * `attempt`. A bot's message may have the options `extras`, which is the size of what follows its
  * file ids, and `about_reach`.
  *
- * Version 12 adds the kind FINALIZE_12. Once it is in use, older kinds follow further rules, which
- * docs/design/formats.md lists.
+ * Version 12 adds the kinds FINALIZE_12, SCHEDULED, SEND_DUE and EMOJI. Once it is in use, older
+ * kinds follow further rules, which docs/design/formats.md lists.
  */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
@@ -148,6 +148,9 @@ enum command_kind {
     COMMAND_INTERACTION = 57,      /* value (apps/) */
     COMMAND_TICKET = 58,           /* value (slack/) */
     COMMAND_FINALIZE_12 = 59,      /* value (cluster/finalize.h) */
+    COMMAND_SCHEDULED = 60,        /* value (scheduled/) */
+    COMMAND_SEND_DUE = 61,         /* value (scheduled/) */
+    COMMAND_EMOJI = 62,            /* value (emoji/) */
 };
 
 /* Who a command is from, and when its node last knew that their credential and roles were valid.
@@ -431,8 +434,19 @@ enum command_outcome {
     COMMAND_SLACK_TICKET_USED,
     /* About invites. */
     COMMAND_EMAIL_OF_DISABLED_USER,
+    /* SCHEDULED only. */
+    COMMAND_SCHEDULED_NOT_FOUND,
+    COMMAND_TOO_MANY_SCHEDULED,
+    COMMAND_INVALID_SEND_TIME,
+    /* EMOJI only. */
+    COMMAND_EMOJI_NOT_FOUND,
+    COMMAND_EMOJI_EXISTS,
+    COMMAND_EMOJI_WAS_DELETED,
+    COMMAND_NOT_EMOJI_CREATOR,
+    COMMAND_EMOJI_SHARE_FULL,
+    COMMAND_TOO_MANY_EMOJI,
 };
-#define COMMAND_OUTCOME_LAST COMMAND_EMAIL_OF_DISABLED_USER
+#define COMMAND_OUTCOME_LAST COMMAND_TOO_MANY_EMOJI
 
 /* A channel after an UPDATE_CHANNEL or a PURGE_CHANNEL. */
 struct command_channel {

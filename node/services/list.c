@@ -8,6 +8,7 @@
 #include "services/backups/backups.h"
 #include "services/channels/channels.h"
 #include "services/cluster/cluster.h"
+#include "services/emoji/emoji.h"
 #include "services/files/files.h"
 #include "services/groups/groups.h"
 #include "services/hooks/hooks.h"
@@ -25,25 +26,19 @@
 #include "services/previews/previews.h"
 #include "services/push/push.h"
 #include "services/renewal/renewal.h"
+#include "services/scheduled/scheduled.h"
 #include "services/search/search.h"
 #include "services/second_factor/second_factor.h"
 #include "services/slack/slack.h"
 #include "services/trash/trash.h"
 
 const struct service *const services[] = {
-    &agreement_service,     &keyring_service,
-    &cluster_service,       &kv_service,
-    &messages_service,      &channels_service,
-    &accounts_service,      &files_service,
-    &previews_service,      &hooks_service,
-    &search_service,        &presence_service,
-    &people_service,        &attention_service,
-    &push_service,          &import_service,
-    &policy_service,        &groups_service,
-    &trash_service,         &make_private_service,
-    &organization_service,  &admin_events_service,
-    &backups_service,       &mail_service,
-    &notifications_service, &second_factor_service,
-    &renewal_service,       &apps_service,
-    &slack_service,         NULL,
+    &agreement_service,     &keyring_service,       &cluster_service,  &kv_service,
+    &messages_service,      &channels_service,      &accounts_service, &files_service,
+    &previews_service,      &hooks_service,         &search_service,   &presence_service,
+    &people_service,        &attention_service,     &push_service,     &import_service,
+    &policy_service,        &groups_service,        &trash_service,    &make_private_service,
+    &organization_service,  &admin_events_service,  &backups_service,  &mail_service,
+    &notifications_service, &second_factor_service, &renewal_service,  &apps_service,
+    &slack_service,         &scheduled_service,     &emoji_service,    NULL,
 };
