@@ -381,6 +381,8 @@ export interface User {
   hasSecondFactor?: boolean;
   needsSecondFactor?: boolean;
   isEmailConfirmed?: boolean;
+  /** Only from `GetUsers` with `withTimeZones`. */
+  timeZone?: string;
   /** A guest uses only the channels that they are a member of. Absent on a node of an earlier release. */
   isGuest?: boolean;
   /** Filled like `roles`: when the guest's account is disabled; "0": never. */
@@ -568,8 +570,8 @@ export interface Methods {
   WhoAmI: [Empty, { user: User }];
   SetProfile: [{ displayName?: string }, { user: User }];
   ChangePassword: [{ oldPassword?: string; newPassword?: string; secondFactor?: string }, Empty];
-  GetUsers: [{ userIds?: ReadonlyArray<string>; channelId?: string; sequences?: ReadonlyArray<string | number> },
-    { users: Array<User> }];
+  GetUsers: [{ userIds?: ReadonlyArray<string>; channelId?: string; sequences?: ReadonlyArray<string | number>;
+    withTimeZones?: boolean }, { users: Array<User> }];
   ListUsers: [{ prefix?: string; afterUserId?: string; limit?: number; query?: string;
     filter?: 'EVERYBODY' | 'GUESTS' | 'UNCLAIMED' | 'DISABLED' }, { users: Array<User>; hasMore: boolean }];
   CreateInvite: [{ roles?: ReadonlyArray<string>; maxUses?: number; ttlMs?: string | number; userId?: string;
@@ -776,6 +778,34 @@ export interface Methods {
   PressButton: [{ channelId?: string; sequence?: string | number; actionId?: string; clientMessageId?: string },
     { channelId: string; sequence: string }];
   GetInteraction: [{ channelId?: string; sequence?: string | number }, { isAcknowledged: boolean }];
+  ScheduleMessage: [{ message?: { channelId?: string; authorId?: string; payload?: string; clientMessageId?: string;
+    kind?: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT'; targetSequence?: string | number;
+    fileIds?: ReadonlyArray<string>; mentioned?: { userIds?: ReadonlyArray<string>; isEveryone?: boolean;
+    isHere?: boolean; groupIds?: ReadonlyArray<string> }; inThread?: boolean; alsoInChannel?: boolean;
+    buttons?: ReadonlyArray<{ actionId?: string; label?: string; value?: string;
+    style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; text?: string }; sendUnixMs?: string | number;
+    isReminder?: boolean; replacesScheduledId?: string }, { scheduled: { scheduledId: string;
+    message: { channelId: string; authorId: string; payload: string; clientMessageId: string;
+    kind: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT'; targetSequence: string;
+    fileIds: Array<string>; mentioned: { userIds: Array<string>; isEveryone: boolean; isHere: boolean;
+    groupIds: Array<string> }; inThread: boolean; alsoInChannel: boolean; buttons: Array<{ actionId: string;
+    label: string; value: string; style: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId: string; text?: string };
+    sendUnixMs: string; isReminder: boolean; failure: string } }];
+  ListScheduled: [{ afterScheduledId?: string; limit?: number; withFiles?: boolean },
+    { scheduled: Array<{ scheduledId: string; message: { channelId: string; authorId: string; payload: string;
+    clientMessageId: string; kind: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
+    targetSequence: string; fileIds: Array<string>; mentioned: { userIds: Array<string>; isEveryone: boolean;
+    isHere: boolean; groupIds: Array<string> }; inThread: boolean; alsoInChannel: boolean;
+    buttons: Array<{ actionId: string; label: string; value: string; style: 'PLAIN' | 'PRIMARY' | 'DANGER' }>;
+    aboutChannelId: string; text?: string }; sendUnixMs: string; isReminder: boolean; failure: string }>;
+    hasMore: boolean; files: Array<StoredFile> }];
+  CancelScheduled: [{ scheduledId?: string }, Empty];
+  SetEmoji: [{ name?: string; image?: string; aliasOf?: string }, { emoji: { name: string; url: string; aliasOf: string;
+    creatorId: string } }];
+  DeleteEmoji: [{ name?: string }, Empty];
+  ListEmoji: [{ afterName?: string; limit?: number; names?: ReadonlyArray<string>; query?: string },
+    { emoji: Array<{ name: string; url: string; aliasOf: string; creatorId: string }>; hasMore: boolean }];
+  GetEmoji: [{ name?: string }, { image: string; contentType: string; url: string }];
   ImportUser: [{ sourceKey?: string; userId?: string; displayName?: string; email?: string;
     roles?: ReadonlyArray<string>; isBot?: boolean; isDisabled?: boolean; useExisting?: boolean; dryRun?: boolean;
     isGuest?: boolean }, { userId: string; created: boolean; isErased: boolean }];

@@ -64,7 +64,7 @@ function zoneChoice(saved) {
   const follow = () => { useOwn.hidden = control.value === own; };
   control.addEventListener('change', follow);
   follow();
-  return { control, element: make('div', {}, field('Time zone', control), useOwn) };
+  return { control, element: make('div', {}, field('Time zone', control, 'Others see your local time on your card.'), useOwn) };
 }
 
 /**

@@ -4,6 +4,7 @@ import { withoutControls } from '../lib/bidi.js';
 import { directory } from './directory.js';
 import { closeOnBackdrop, make, setText } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
+import { localTime } from './local_time.js';
 import { avatar, nameElement } from './names.js';
 import { askOnline, isOnline } from './online.js';
 import { statusOf, untilText } from './status.js';
@@ -66,14 +67,16 @@ export function openCard(userId, { isMe, isHere, onMention, onDirect }) {
   const note = make('p', { class: 'person-note', id: 'person-note' });
   const guest = make('p', { class: 'person-note' }, 'A guest sees only the channels that they were added to.');
   const status = make('p', { id: 'person-status' });
+  const time = localTime(userId, isMe);
   /** @type {HTMLDialogElement} */
   const dialog = make('dialog', { id: 'person-dialog', 'aria-labelledby': 'person-title', 'aria-describedby': 'person-note person-status' },
     make('div', { class: 'person' }, avatar(userId, undefined, 'is-large'),
-      make('h2', { id: 'person-title', dir: 'auto' }, nameElement(userId, { withId: true })), note, guest, status),
+      make('h2', { id: 'person-title', dir: 'auto' }, nameElement(userId, { withId: true })), note, time.element, guest, status),
     make('menu', {}, make('li', {}, button('Close', () => dialog.close())), ...actions));
   const render = () => {
     setText(note, whereabouts(userId, { isMe, isHere: isHere() }));
     guest.hidden = !directory.account(userId)?.isGuest;
+    time.render();
     update(status, [statusLine(userId)]);
     for (const action of actions) action?.toggleAttribute('hidden', directory.account(userId)?.isDisabled ?? false);
   };

@@ -159,8 +159,14 @@ type User struct {
 	NeedsSecondFactor bool `protobuf:"varint,17,opt,name=needs_second_factor,json=needsSecondFactor,proto3" json:"needs_second_factor,omitempty"`
 	// Only for the user and for admins. ConfirmEmail, a mailed invite or single sign-on confirms an address.
 	IsEmailConfirmed bool `protobuf:"varint,18,opt,name=is_email_confirmed,json=isEmailConfirmed,proto3" json:"is_email_confirmed,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Only from GetUsers with with_time_zones: the IANA zone of SetNotifications. Absent without one.
+	//
+	// Types that are valid to be assigned to Zone:
+	//
+	//	*User_TimeZone
+	Zone          isUser_Zone `protobuf_oneof:"zone"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *User) Reset() {
@@ -328,6 +334,22 @@ func (x *User) GetIsEmailConfirmed() bool {
 	return false
 }
 
+func (x *User) GetZone() isUser_Zone {
+	if x != nil {
+		return x.Zone
+	}
+	return nil
+}
+
+func (x *User) GetTimeZone() string {
+	if x != nil {
+		if x, ok := x.Zone.(*User_TimeZone); ok {
+			return x.TimeZone
+		}
+	}
+	return ""
+}
+
 type isUser_Claim interface {
 	isUser_Claim()
 }
@@ -337,6 +359,16 @@ type User_IsUnclaimed struct {
 }
 
 func (*User_IsUnclaimed) isUser_Claim() {}
+
+type isUser_Zone interface {
+	isUser_Zone()
+}
+
+type User_TimeZone struct {
+	TimeZone string `protobuf:"bytes,19,opt,name=time_zone,json=timeZone,proto3,oneof"`
+}
+
+func (*User_TimeZone) isUser_Zone() {}
 
 type UserStatus struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -901,6 +933,7 @@ type GetUsersRequest struct {
 	// A guest gets only those with whom they share a channel, and the authors of these messages if they may read them.
 	ChannelId     string   `protobuf:"bytes,2,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
 	Sequences     []uint64 `protobuf:"varint,3,rep,packed,name=sequences,proto3" json:"sequences,omitempty"` // at most 1000
+	WithTimeZones bool     `protobuf:"varint,4,opt,name=with_time_zones,json=withTimeZones,proto3" json:"with_time_zones,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -954,6 +987,13 @@ func (x *GetUsersRequest) GetSequences() []uint64 {
 		return x.Sequences
 	}
 	return nil
+}
+
+func (x *GetUsersRequest) GetWithTimeZones() bool {
+	if x != nil {
+		return x.WithTimeZones
+	}
+	return false
 }
 
 type GetUsersResponse struct {
@@ -5042,7 +5082,7 @@ var File_raftogram_v1_accounts_proto protoreflect.FileDescriptor
 
 const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\n" +
-	"\x1braftogram/v1/accounts.proto\x12\fraftogram.v1\x1a\x18raftogram/v1/hooks.proto\"\xfc\x04\n" +
+	"\x1braftogram/v1/accounts.proto\x12\fraftogram.v1\x1a\x18raftogram/v1/hooks.proto\"\xa3\x05\n" +
 	"\x04User\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12!\n" +
 	"\fdisplay_name\x18\x02 \x01(\tR\vdisplayName\x12\x15\n" +
@@ -5066,8 +5106,10 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x13guest_until_unix_ms\x18\x0f \x01(\x03R\x10guestUntilUnixMs\x12*\n" +
 	"\x11has_second_factor\x18\x10 \x01(\bR\x0fhasSecondFactor\x12.\n" +
 	"\x13needs_second_factor\x18\x11 \x01(\bR\x11needsSecondFactor\x12,\n" +
-	"\x12is_email_confirmed\x18\x12 \x01(\bR\x10isEmailConfirmedB\a\n" +
-	"\x05claim\"_\n" +
+	"\x12is_email_confirmed\x18\x12 \x01(\bR\x10isEmailConfirmed\x12\x1d\n" +
+	"\ttime_zone\x18\x13 \x01(\tH\x01R\btimeZoneB\a\n" +
+	"\x05claimB\x06\n" +
+	"\x04zone\"_\n" +
 	"\n" +
 	"UserStatus\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\"\n" +
@@ -5100,12 +5142,13 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\fold_password\x18\x01 \x01(\tR\voldPassword\x12!\n" +
 	"\fnew_password\x18\x02 \x01(\tR\vnewPassword\x12#\n" +
 	"\rsecond_factor\x18\x03 \x01(\tR\fsecondFactor\"\x18\n" +
-	"\x16ChangePasswordResponse\"i\n" +
+	"\x16ChangePasswordResponse\"\x91\x01\n" +
 	"\x0fGetUsersRequest\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x02 \x01(\tR\tchannelId\x12\x1c\n" +
-	"\tsequences\x18\x03 \x03(\x04R\tsequences\"<\n" +
+	"\tsequences\x18\x03 \x03(\x04R\tsequences\x12&\n" +
+	"\x0fwith_time_zones\x18\x04 \x01(\bR\rwithTimeZones\"<\n" +
 	"\x10GetUsersResponse\x12(\n" +
 	"\x05users\x18\x01 \x03(\v2\x12.raftogram.v1.UserR\x05users\"\xfb\x01\n" +
 	"\x10ListUsersRequest\x12\x16\n" +
@@ -5662,6 +5705,7 @@ func file_raftogram_v1_accounts_proto_init() {
 	file_raftogram_v1_hooks_proto_init()
 	file_raftogram_v1_accounts_proto_msgTypes[0].OneofWrappers = []any{
 		(*User_IsUnclaimed)(nil),
+		(*User_TimeZone)(nil),
 	}
 	file_raftogram_v1_accounts_proto_msgTypes[23].OneofWrappers = []any{
 		(*CreateTokenResponse_SlackApiUrl)(nil),

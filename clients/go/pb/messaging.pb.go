@@ -7979,6 +7979,875 @@ func (x *NotLeader) GetRaftLeaderId() string {
 	return ""
 }
 
+// A message or a reminder that waits for its time.
+type Scheduled struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ScheduledId   string                 `protobuf:"bytes,1,opt,name=scheduled_id,json=scheduledId,proto3" json:"scheduled_id,omitempty"`
+	Message       *SendMessageRequest    `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	SendUnixMs    int64                  `protobuf:"varint,3,opt,name=send_unix_ms,json=sendUnixMs,proto3" json:"send_unix_ms,omitempty"`
+	IsReminder    bool                   `protobuf:"varint,4,opt,name=is_reminder,json=isReminder,proto3" json:"is_reminder,omitempty"`
+	Failure       string                 `protobuf:"bytes,5,opt,name=failure,proto3" json:"failure,omitempty"` // empty while it waits; otherwise the reason why it was not sent
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Scheduled) Reset() {
+	*x = Scheduled{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[118]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Scheduled) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Scheduled) ProtoMessage() {}
+
+func (x *Scheduled) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[118]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Scheduled.ProtoReflect.Descriptor instead.
+func (*Scheduled) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{118}
+}
+
+func (x *Scheduled) GetScheduledId() string {
+	if x != nil {
+		return x.ScheduledId
+	}
+	return ""
+}
+
+func (x *Scheduled) GetMessage() *SendMessageRequest {
+	if x != nil {
+		return x.Message
+	}
+	return nil
+}
+
+func (x *Scheduled) GetSendUnixMs() int64 {
+	if x != nil {
+		return x.SendUnixMs
+	}
+	return 0
+}
+
+func (x *Scheduled) GetIsReminder() bool {
+	if x != nil {
+		return x.IsReminder
+	}
+	return false
+}
+
+func (x *Scheduled) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
+type ScheduleMessageRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Required: a MESSAGE. If its client_message_id is repeated, the first result is returned, also after sending.
+	Message    *SendMessageRequest `protobuf:"bytes,1,opt,name=message,proto3" json:"message,omitempty"`
+	SendUnixMs int64               `protobuf:"varint,2,opt,name=send_unix_ms,json=sendUnixMs,proto3" json:"send_unix_ms,omitempty"` // in the future, and within a year
+	IsReminder bool                `protobuf:"varint,3,opt,name=is_reminder,json=isReminder,proto3" json:"is_reminder,omitempty"`   // it goes to the caller's own direct channel, and `message` has no channel_id
+	// One of the caller's, which is cancelled in the same step. `message` may take over its files.
+	ReplacesScheduledId string `protobuf:"bytes,4,opt,name=replaces_scheduled_id,json=replacesScheduledId,proto3" json:"replaces_scheduled_id,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
+}
+
+func (x *ScheduleMessageRequest) Reset() {
+	*x = ScheduleMessageRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[119]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScheduleMessageRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScheduleMessageRequest) ProtoMessage() {}
+
+func (x *ScheduleMessageRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[119]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScheduleMessageRequest.ProtoReflect.Descriptor instead.
+func (*ScheduleMessageRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{119}
+}
+
+func (x *ScheduleMessageRequest) GetMessage() *SendMessageRequest {
+	if x != nil {
+		return x.Message
+	}
+	return nil
+}
+
+func (x *ScheduleMessageRequest) GetSendUnixMs() int64 {
+	if x != nil {
+		return x.SendUnixMs
+	}
+	return 0
+}
+
+func (x *ScheduleMessageRequest) GetIsReminder() bool {
+	if x != nil {
+		return x.IsReminder
+	}
+	return false
+}
+
+func (x *ScheduleMessageRequest) GetReplacesScheduledId() string {
+	if x != nil {
+		return x.ReplacesScheduledId
+	}
+	return ""
+}
+
+type ScheduleMessageResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Scheduled     *Scheduled             `protobuf:"bytes,1,opt,name=scheduled,proto3" json:"scheduled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ScheduleMessageResponse) Reset() {
+	*x = ScheduleMessageResponse{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[120]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScheduleMessageResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScheduleMessageResponse) ProtoMessage() {}
+
+func (x *ScheduleMessageResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[120]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScheduleMessageResponse.ProtoReflect.Descriptor instead.
+func (*ScheduleMessageResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{120}
+}
+
+func (x *ScheduleMessageResponse) GetScheduled() *Scheduled {
+	if x != nil {
+		return x.Scheduled
+	}
+	return nil
+}
+
+type ListScheduledRequest struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	AfterScheduledId string                 `protobuf:"bytes,1,opt,name=after_scheduled_id,json=afterScheduledId,proto3" json:"after_scheduled_id,omitempty"`
+	Limit            uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"` // 0 means 100; at most 1000
+	WithFiles        bool                   `protobuf:"varint,3,opt,name=with_files,json=withFiles,proto3" json:"with_files,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *ListScheduledRequest) Reset() {
+	*x = ListScheduledRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[121]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListScheduledRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListScheduledRequest) ProtoMessage() {}
+
+func (x *ListScheduledRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[121]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListScheduledRequest.ProtoReflect.Descriptor instead.
+func (*ListScheduledRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{121}
+}
+
+func (x *ListScheduledRequest) GetAfterScheduledId() string {
+	if x != nil {
+		return x.AfterScheduledId
+	}
+	return ""
+}
+
+func (x *ListScheduledRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *ListScheduledRequest) GetWithFiles() bool {
+	if x != nil {
+		return x.WithFiles
+	}
+	return false
+}
+
+type ListScheduledResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Scheduled     []*Scheduled           `protobuf:"bytes,1,rep,name=scheduled,proto3" json:"scheduled,omitempty"` // by id
+	HasMore       bool                   `protobuf:"varint,2,opt,name=has_more,json=hasMore,proto3" json:"has_more,omitempty"`
+	Files         []*File                `protobuf:"bytes,3,rep,name=files,proto3" json:"files,omitempty"` // with with_files: those that these messages name
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListScheduledResponse) Reset() {
+	*x = ListScheduledResponse{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[122]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListScheduledResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListScheduledResponse) ProtoMessage() {}
+
+func (x *ListScheduledResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[122]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListScheduledResponse.ProtoReflect.Descriptor instead.
+func (*ListScheduledResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{122}
+}
+
+func (x *ListScheduledResponse) GetScheduled() []*Scheduled {
+	if x != nil {
+		return x.Scheduled
+	}
+	return nil
+}
+
+func (x *ListScheduledResponse) GetHasMore() bool {
+	if x != nil {
+		return x.HasMore
+	}
+	return false
+}
+
+func (x *ListScheduledResponse) GetFiles() []*File {
+	if x != nil {
+		return x.Files
+	}
+	return nil
+}
+
+type CancelScheduledRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ScheduledId   string                 `protobuf:"bytes,1,opt,name=scheduled_id,json=scheduledId,proto3" json:"scheduled_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CancelScheduledRequest) Reset() {
+	*x = CancelScheduledRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[123]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CancelScheduledRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CancelScheduledRequest) ProtoMessage() {}
+
+func (x *CancelScheduledRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[123]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CancelScheduledRequest.ProtoReflect.Descriptor instead.
+func (*CancelScheduledRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{123}
+}
+
+func (x *CancelScheduledRequest) GetScheduledId() string {
+	if x != nil {
+		return x.ScheduledId
+	}
+	return ""
+}
+
+type CancelScheduledResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CancelScheduledResponse) Reset() {
+	*x = CancelScheduledResponse{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[124]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CancelScheduledResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CancelScheduledResponse) ProtoMessage() {}
+
+func (x *CancelScheduledResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[124]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CancelScheduledResponse.ProtoReflect.Descriptor instead.
+func (*CancelScheduledResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{124}
+}
+
+// A custom emoji. Texts and reactions have it as ":name:".
+type Emoji struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// A path that changes with the image. It is served as avatars are, so a GET needs the Authorization header.
+	Url           string `protobuf:"bytes,2,opt,name=url,proto3" json:"url,omitempty"`
+	AliasOf       string `protobuf:"bytes,3,opt,name=alias_of,json=aliasOf,proto3" json:"alias_of,omitempty"`       // not empty: it has that emoji's image
+	CreatorId     string `protobuf:"bytes,4,opt,name=creator_id,json=creatorId,proto3" json:"creator_id,omitempty"` // empty for a guest
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Emoji) Reset() {
+	*x = Emoji{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[125]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Emoji) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Emoji) ProtoMessage() {}
+
+func (x *Emoji) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[125]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Emoji.ProtoReflect.Descriptor instead.
+func (*Emoji) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{125}
+}
+
+func (x *Emoji) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Emoji) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
+}
+
+func (x *Emoji) GetAliasOf() string {
+	if x != nil {
+		return x.AliasOf
+	}
+	return ""
+}
+
+func (x *Emoji) GetCreatorId() string {
+	if x != nil {
+		return x.CreatorId
+	}
+	return ""
+}
+
+type SetEmojiRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                      // 1 to 62 of a-z, 0-9, "_", "+" and "-"; neither a standard name nor taken
+	Image         []byte                 `protobuf:"bytes,2,opt,name=image,proto3" json:"image,omitempty"`                    // PNG, GIF, JPEG or WebP of up to 256 KiB and 512 by 512 pixels
+	AliasOf       string                 `protobuf:"bytes,3,opt,name=alias_of,json=aliasOf,proto3" json:"alias_of,omitempty"` // instead of an image: the name of another emoji
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetEmojiRequest) Reset() {
+	*x = SetEmojiRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[126]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetEmojiRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetEmojiRequest) ProtoMessage() {}
+
+func (x *SetEmojiRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[126]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetEmojiRequest.ProtoReflect.Descriptor instead.
+func (*SetEmojiRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{126}
+}
+
+func (x *SetEmojiRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *SetEmojiRequest) GetImage() []byte {
+	if x != nil {
+		return x.Image
+	}
+	return nil
+}
+
+func (x *SetEmojiRequest) GetAliasOf() string {
+	if x != nil {
+		return x.AliasOf
+	}
+	return ""
+}
+
+type SetEmojiResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Emoji         *Emoji                 `protobuf:"bytes,1,opt,name=emoji,proto3" json:"emoji,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetEmojiResponse) Reset() {
+	*x = SetEmojiResponse{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[127]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetEmojiResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetEmojiResponse) ProtoMessage() {}
+
+func (x *SetEmojiResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[127]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetEmojiResponse.ProtoReflect.Descriptor instead.
+func (*SetEmojiResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{127}
+}
+
+func (x *SetEmojiResponse) GetEmoji() *Emoji {
+	if x != nil {
+		return x.Emoji
+	}
+	return nil
+}
+
+type DeleteEmojiRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteEmojiRequest) Reset() {
+	*x = DeleteEmojiRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[128]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteEmojiRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteEmojiRequest) ProtoMessage() {}
+
+func (x *DeleteEmojiRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[128]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteEmojiRequest.ProtoReflect.Descriptor instead.
+func (*DeleteEmojiRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{128}
+}
+
+func (x *DeleteEmojiRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+type DeleteEmojiResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteEmojiResponse) Reset() {
+	*x = DeleteEmojiResponse{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[129]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteEmojiResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteEmojiResponse) ProtoMessage() {}
+
+func (x *DeleteEmojiResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[129]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteEmojiResponse.ProtoReflect.Descriptor instead.
+func (*DeleteEmojiResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{129}
+}
+
+type ListEmojiRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	AfterName     string                 `protobuf:"bytes,1,opt,name=after_name,json=afterName,proto3" json:"after_name,omitempty"`
+	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"` // 0 means 100; at most 1000
+	Names         []string               `protobuf:"bytes,3,rep,name=names,proto3" json:"names,omitempty"`  // not empty: only these, of at most 100
+	Query         string                 `protobuf:"bytes,4,opt,name=query,proto3" json:"query,omitempty"`  // not empty: only names that contain it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListEmojiRequest) Reset() {
+	*x = ListEmojiRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[130]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListEmojiRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListEmojiRequest) ProtoMessage() {}
+
+func (x *ListEmojiRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[130]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListEmojiRequest.ProtoReflect.Descriptor instead.
+func (*ListEmojiRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{130}
+}
+
+func (x *ListEmojiRequest) GetAfterName() string {
+	if x != nil {
+		return x.AfterName
+	}
+	return ""
+}
+
+func (x *ListEmojiRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *ListEmojiRequest) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
+func (x *ListEmojiRequest) GetQuery() string {
+	if x != nil {
+		return x.Query
+	}
+	return ""
+}
+
+type ListEmojiResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Emoji         []*Emoji               `protobuf:"bytes,1,rep,name=emoji,proto3" json:"emoji,omitempty"`
+	HasMore       bool                   `protobuf:"varint,2,opt,name=has_more,json=hasMore,proto3" json:"has_more,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListEmojiResponse) Reset() {
+	*x = ListEmojiResponse{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[131]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListEmojiResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListEmojiResponse) ProtoMessage() {}
+
+func (x *ListEmojiResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[131]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListEmojiResponse.ProtoReflect.Descriptor instead.
+func (*ListEmojiResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{131}
+}
+
+func (x *ListEmojiResponse) GetEmoji() []*Emoji {
+	if x != nil {
+		return x.Emoji
+	}
+	return nil
+}
+
+func (x *ListEmojiResponse) GetHasMore() bool {
+	if x != nil {
+		return x.HasMore
+	}
+	return false
+}
+
+type GetEmojiRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetEmojiRequest) Reset() {
+	*x = GetEmojiRequest{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[132]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetEmojiRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetEmojiRequest) ProtoMessage() {}
+
+func (x *GetEmojiRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[132]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetEmojiRequest.ProtoReflect.Descriptor instead.
+func (*GetEmojiRequest) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{132}
+}
+
+func (x *GetEmojiRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+type GetEmojiResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Image         []byte                 `protobuf:"bytes,1,opt,name=image,proto3" json:"image,omitempty"`
+	ContentType   string                 `protobuf:"bytes,2,opt,name=content_type,json=contentType,proto3" json:"content_type,omitempty"`
+	Url           string                 `protobuf:"bytes,3,opt,name=url,proto3" json:"url,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetEmojiResponse) Reset() {
+	*x = GetEmojiResponse{}
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[133]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetEmojiResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetEmojiResponse) ProtoMessage() {}
+
+func (x *GetEmojiResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_messaging_proto_msgTypes[133]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetEmojiResponse.ProtoReflect.Descriptor instead.
+func (*GetEmojiResponse) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_messaging_proto_rawDescGZIP(), []int{133}
+}
+
+func (x *GetEmojiResponse) GetImage() []byte {
+	if x != nil {
+		return x.Image
+	}
+	return nil
+}
+
+func (x *GetEmojiResponse) GetContentType() string {
+	if x != nil {
+		return x.ContentType
+	}
+	return ""
+}
+
+func (x *GetEmojiResponse) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
+}
+
 var File_raftogram_v1_messaging_proto protoreflect.FileDescriptor
 
 const file_raftogram_v1_messaging_proto_rawDesc = "" +
@@ -8592,7 +9461,66 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\vpreferences\x18\x01 \x03(\v2\x18.raftogram.v1.PreferenceR\vpreferences\"_\n" +
 	"\tNotLeader\x12,\n" +
 	"\x12leader_grpc_target\x18\x01 \x01(\tR\x10leaderGrpcTarget\x12$\n" +
-	"\x0eraft_leader_id\x18\x02 \x01(\tR\fraftLeaderId*T\n" +
+	"\x0eraft_leader_id\x18\x02 \x01(\tR\fraftLeaderId\"\xc7\x01\n" +
+	"\tScheduled\x12!\n" +
+	"\fscheduled_id\x18\x01 \x01(\tR\vscheduledId\x12:\n" +
+	"\amessage\x18\x02 \x01(\v2 .raftogram.v1.SendMessageRequestR\amessage\x12 \n" +
+	"\fsend_unix_ms\x18\x03 \x01(\x03R\n" +
+	"sendUnixMs\x12\x1f\n" +
+	"\vis_reminder\x18\x04 \x01(\bR\n" +
+	"isReminder\x12\x18\n" +
+	"\afailure\x18\x05 \x01(\tR\afailure\"\xcb\x01\n" +
+	"\x16ScheduleMessageRequest\x12:\n" +
+	"\amessage\x18\x01 \x01(\v2 .raftogram.v1.SendMessageRequestR\amessage\x12 \n" +
+	"\fsend_unix_ms\x18\x02 \x01(\x03R\n" +
+	"sendUnixMs\x12\x1f\n" +
+	"\vis_reminder\x18\x03 \x01(\bR\n" +
+	"isReminder\x122\n" +
+	"\x15replaces_scheduled_id\x18\x04 \x01(\tR\x13replacesScheduledId\"P\n" +
+	"\x17ScheduleMessageResponse\x125\n" +
+	"\tscheduled\x18\x01 \x01(\v2\x17.raftogram.v1.ScheduledR\tscheduled\"y\n" +
+	"\x14ListScheduledRequest\x12,\n" +
+	"\x12after_scheduled_id\x18\x01 \x01(\tR\x10afterScheduledId\x12\x14\n" +
+	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x1d\n" +
+	"\n" +
+	"with_files\x18\x03 \x01(\bR\twithFiles\"\x93\x01\n" +
+	"\x15ListScheduledResponse\x125\n" +
+	"\tscheduled\x18\x01 \x03(\v2\x17.raftogram.v1.ScheduledR\tscheduled\x12\x19\n" +
+	"\bhas_more\x18\x02 \x01(\bR\ahasMore\x12(\n" +
+	"\x05files\x18\x03 \x03(\v2\x12.raftogram.v1.FileR\x05files\";\n" +
+	"\x16CancelScheduledRequest\x12!\n" +
+	"\fscheduled_id\x18\x01 \x01(\tR\vscheduledId\"\x19\n" +
+	"\x17CancelScheduledResponse\"g\n" +
+	"\x05Emoji\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
+	"\x03url\x18\x02 \x01(\tR\x03url\x12\x19\n" +
+	"\balias_of\x18\x03 \x01(\tR\aaliasOf\x12\x1d\n" +
+	"\n" +
+	"creator_id\x18\x04 \x01(\tR\tcreatorId\"V\n" +
+	"\x0fSetEmojiRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05image\x18\x02 \x01(\fR\x05image\x12\x19\n" +
+	"\balias_of\x18\x03 \x01(\tR\aaliasOf\"=\n" +
+	"\x10SetEmojiResponse\x12)\n" +
+	"\x05emoji\x18\x01 \x01(\v2\x13.raftogram.v1.EmojiR\x05emoji\"(\n" +
+	"\x12DeleteEmojiRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\x15\n" +
+	"\x13DeleteEmojiResponse\"s\n" +
+	"\x10ListEmojiRequest\x12\x1d\n" +
+	"\n" +
+	"after_name\x18\x01 \x01(\tR\tafterName\x12\x14\n" +
+	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x14\n" +
+	"\x05names\x18\x03 \x03(\tR\x05names\x12\x14\n" +
+	"\x05query\x18\x04 \x01(\tR\x05query\"Y\n" +
+	"\x11ListEmojiResponse\x12)\n" +
+	"\x05emoji\x18\x01 \x03(\v2\x13.raftogram.v1.EmojiR\x05emoji\x12\x19\n" +
+	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"%\n" +
+	"\x0fGetEmojiRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"]\n" +
+	"\x10GetEmojiResponse\x12\x14\n" +
+	"\x05image\x18\x01 \x01(\fR\x05image\x12!\n" +
+	"\fcontent_type\x18\x02 \x01(\tR\vcontentType\x12\x10\n" +
+	"\x03url\x18\x03 \x01(\tR\x03url*T\n" +
 	"\vMessageKind\x12\v\n" +
 	"\aMESSAGE\x10\x00\x12\b\n" +
 	"\x04EDIT\x10\x01\x12\n" +
@@ -8605,7 +9533,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\aHistory\x12\a\n" +
 	"\x03ALL\x10\x00\x12\x0e\n" +
 	"\n" +
-	"SINCE_JOIN\x10\x012\xc7%\n" +
+	"SINCE_JOIN\x10\x012\xa8*\n" +
 	"\tMessenger\x12X\n" +
 	"\rCreateChannel\x12\".raftogram.v1.CreateChannelRequest\x1a#.raftogram.v1.CreateChannelResponse\x12R\n" +
 	"\vSendMessage\x12 .raftogram.v1.SendMessageRequest\x1a!.raftogram.v1.SendMessageResponse\x12U\n" +
@@ -8667,7 +9595,14 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\n" +
 	"RunCommand\x12\x1f.raftogram.v1.RunCommandRequest\x1a!.raftogram.v1.InteractionResponse\x12R\n" +
 	"\vPressButton\x12 .raftogram.v1.PressButtonRequest\x1a!.raftogram.v1.InteractionResponse\x12`\n" +
-	"\x0eGetInteraction\x12#.raftogram.v1.GetInteractionRequest\x1a$.raftogram.v1.GetInteractionResponse\"\x03\x90\x02\x01B3\n" +
+	"\x0eGetInteraction\x12#.raftogram.v1.GetInteractionRequest\x1a$.raftogram.v1.GetInteractionResponse\"\x03\x90\x02\x01\x12^\n" +
+	"\x0fScheduleMessage\x12$.raftogram.v1.ScheduleMessageRequest\x1a%.raftogram.v1.ScheduleMessageResponse\x12]\n" +
+	"\rListScheduled\x12\".raftogram.v1.ListScheduledRequest\x1a#.raftogram.v1.ListScheduledResponse\"\x03\x90\x02\x01\x12^\n" +
+	"\x0fCancelScheduled\x12$.raftogram.v1.CancelScheduledRequest\x1a%.raftogram.v1.CancelScheduledResponse\x12I\n" +
+	"\bSetEmoji\x12\x1d.raftogram.v1.SetEmojiRequest\x1a\x1e.raftogram.v1.SetEmojiResponse\x12R\n" +
+	"\vDeleteEmoji\x12 .raftogram.v1.DeleteEmojiRequest\x1a!.raftogram.v1.DeleteEmojiResponse\x12Q\n" +
+	"\tListEmoji\x12\x1e.raftogram.v1.ListEmojiRequest\x1a\x1f.raftogram.v1.ListEmojiResponse\"\x03\x90\x02\x01\x12N\n" +
+	"\bGetEmoji\x12\x1d.raftogram.v1.GetEmojiRequest\x1a\x1e.raftogram.v1.GetEmojiResponse\"\x03\x90\x02\x01B3\n" +
 	"\fraftogram.v1Z#example.com/raftogram/clients/go/pbb\x06proto3"
 
 var (
@@ -8683,7 +9618,7 @@ func file_raftogram_v1_messaging_proto_rawDescGZIP() []byte {
 }
 
 var file_raftogram_v1_messaging_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_raftogram_v1_messaging_proto_msgTypes = make([]protoimpl.MessageInfo, 118)
+var file_raftogram_v1_messaging_proto_msgTypes = make([]protoimpl.MessageInfo, 134)
 var file_raftogram_v1_messaging_proto_goTypes = []any{
 	(MessageKind)(0),                      // 0: raftogram.v1.MessageKind
 	(History)(0),                          // 1: raftogram.v1.History
@@ -8809,6 +9744,22 @@ var file_raftogram_v1_messaging_proto_goTypes = []any{
 	(*Preference)(nil),                    // 121: raftogram.v1.Preference
 	(*ListPreferencesResponse)(nil),       // 122: raftogram.v1.ListPreferencesResponse
 	(*NotLeader)(nil),                     // 123: raftogram.v1.NotLeader
+	(*Scheduled)(nil),                     // 124: raftogram.v1.Scheduled
+	(*ScheduleMessageRequest)(nil),        // 125: raftogram.v1.ScheduleMessageRequest
+	(*ScheduleMessageResponse)(nil),       // 126: raftogram.v1.ScheduleMessageResponse
+	(*ListScheduledRequest)(nil),          // 127: raftogram.v1.ListScheduledRequest
+	(*ListScheduledResponse)(nil),         // 128: raftogram.v1.ListScheduledResponse
+	(*CancelScheduledRequest)(nil),        // 129: raftogram.v1.CancelScheduledRequest
+	(*CancelScheduledResponse)(nil),       // 130: raftogram.v1.CancelScheduledResponse
+	(*Emoji)(nil),                         // 131: raftogram.v1.Emoji
+	(*SetEmojiRequest)(nil),               // 132: raftogram.v1.SetEmojiRequest
+	(*SetEmojiResponse)(nil),              // 133: raftogram.v1.SetEmojiResponse
+	(*DeleteEmojiRequest)(nil),            // 134: raftogram.v1.DeleteEmojiRequest
+	(*DeleteEmojiResponse)(nil),           // 135: raftogram.v1.DeleteEmojiResponse
+	(*ListEmojiRequest)(nil),              // 136: raftogram.v1.ListEmojiRequest
+	(*ListEmojiResponse)(nil),             // 137: raftogram.v1.ListEmojiResponse
+	(*GetEmojiRequest)(nil),               // 138: raftogram.v1.GetEmojiRequest
+	(*GetEmojiResponse)(nil),              // 139: raftogram.v1.GetEmojiResponse
 }
 var file_raftogram_v1_messaging_proto_depIdxs = []int32{
 	74,  // 0: raftogram.v1.CreateChannelRequest.retention:type_name -> raftogram.v1.Retention
@@ -8870,119 +9821,140 @@ var file_raftogram_v1_messaging_proto_depIdxs = []int32{
 	19,  // 56: raftogram.v1.Pin.message:type_name -> raftogram.v1.StoredMessage
 	116, // 57: raftogram.v1.ListPinsResponse.pins:type_name -> raftogram.v1.Pin
 	121, // 58: raftogram.v1.ListPreferencesResponse.preferences:type_name -> raftogram.v1.Preference
-	6,   // 59: raftogram.v1.Messenger.CreateChannel:input_type -> raftogram.v1.CreateChannelRequest
-	8,   // 60: raftogram.v1.Messenger.SendMessage:input_type -> raftogram.v1.SendMessageRequest
-	11,  // 61: raftogram.v1.Messenger.SendMessages:input_type -> raftogram.v1.SendMessagesRequest
-	13,  // 62: raftogram.v1.Messenger.Publish:input_type -> raftogram.v1.PublishRequest
-	15,  // 63: raftogram.v1.Messenger.ReadHistory:input_type -> raftogram.v1.ReadHistoryRequest
-	47,  // 64: raftogram.v1.Messenger.ListChannels:input_type -> raftogram.v1.ListChannelsRequest
-	17,  // 65: raftogram.v1.Messenger.Subscribe:input_type -> raftogram.v1.SubscribeRequest
-	85,  // 66: raftogram.v1.Messenger.ReadRelated:input_type -> raftogram.v1.ReadRelatedRequest
-	87,  // 67: raftogram.v1.Messenger.ReadReplies:input_type -> raftogram.v1.ReadRepliesRequest
-	89,  // 68: raftogram.v1.Messenger.MarkRead:input_type -> raftogram.v1.MarkReadRequest
-	91,  // 69: raftogram.v1.Messenger.ListUnread:input_type -> raftogram.v1.ListUnreadRequest
-	81,  // 70: raftogram.v1.Messenger.GetPresence:input_type -> raftogram.v1.GetPresenceRequest
-	83,  // 71: raftogram.v1.Messenger.SendSignal:input_type -> raftogram.v1.SendSignalRequest
-	75,  // 72: raftogram.v1.Messenger.UpdateChannel:input_type -> raftogram.v1.UpdateChannelRequest
-	77,  // 73: raftogram.v1.Messenger.PurgeChannel:input_type -> raftogram.v1.PurgeChannelRequest
-	79,  // 74: raftogram.v1.Messenger.DeleteChannel:input_type -> raftogram.v1.DeleteChannelRequest
-	60,  // 75: raftogram.v1.Messenger.CreatePrivateChannel:input_type -> raftogram.v1.CreatePrivateChannelRequest
-	61,  // 76: raftogram.v1.Messenger.OpenDirect:input_type -> raftogram.v1.OpenDirectRequest
-	63,  // 77: raftogram.v1.Messenger.AddChannelMembers:input_type -> raftogram.v1.AddChannelMembersRequest
-	64,  // 78: raftogram.v1.Messenger.RemoveChannelMember:input_type -> raftogram.v1.RemoveChannelMemberRequest
-	66,  // 79: raftogram.v1.Messenger.ListChannelMembers:input_type -> raftogram.v1.ListChannelMembersRequest
-	69,  // 80: raftogram.v1.Messenger.SetChannelOwner:input_type -> raftogram.v1.SetChannelOwnerRequest
-	70,  // 81: raftogram.v1.Messenger.SetTopic:input_type -> raftogram.v1.SetTopicRequest
-	71,  // 82: raftogram.v1.Messenger.WatchChannels:input_type -> raftogram.v1.WatchChannelsRequest
-	94,  // 83: raftogram.v1.Messenger.JoinChannel:input_type -> raftogram.v1.JoinChannelRequest
-	95,  // 84: raftogram.v1.Messenger.LeaveChannel:input_type -> raftogram.v1.LeaveChannelRequest
-	96,  // 85: raftogram.v1.Messenger.SetChannelSettings:input_type -> raftogram.v1.SetChannelSettingsRequest
-	98,  // 86: raftogram.v1.Messenger.SetChannelDefault:input_type -> raftogram.v1.SetChannelDefaultRequest
-	99,  // 87: raftogram.v1.Messenger.ArchiveChannel:input_type -> raftogram.v1.ArchiveChannelRequest
-	51,  // 88: raftogram.v1.Messenger.SetChannelPolicy:input_type -> raftogram.v1.SetChannelPolicyRequest
-	52,  // 89: raftogram.v1.Messenger.MakeChannelPrivate:input_type -> raftogram.v1.MakeChannelPrivateRequest
-	53,  // 90: raftogram.v1.Messenger.TrashChannel:input_type -> raftogram.v1.TrashChannelRequest
-	55,  // 91: raftogram.v1.Messenger.RestoreChannel:input_type -> raftogram.v1.RestoreChannelRequest
-	56,  // 92: raftogram.v1.Messenger.ListTrash:input_type -> raftogram.v1.ListTrashRequest
-	100, // 93: raftogram.v1.Messenger.ReadThread:input_type -> raftogram.v1.ReadThreadRequest
-	102, // 94: raftogram.v1.Messenger.GetThreads:input_type -> raftogram.v1.GetThreadsRequest
-	105, // 95: raftogram.v1.Messenger.ListThreads:input_type -> raftogram.v1.ListThreadsRequest
-	108, // 96: raftogram.v1.Messenger.FollowThread:input_type -> raftogram.v1.FollowThreadRequest
-	110, // 97: raftogram.v1.Messenger.ListInbox:input_type -> raftogram.v1.ListInboxRequest
-	113, // 98: raftogram.v1.Messenger.SetPinned:input_type -> raftogram.v1.SetPinnedRequest
-	115, // 99: raftogram.v1.Messenger.ListPins:input_type -> raftogram.v1.ListPinsRequest
-	118, // 100: raftogram.v1.Messenger.SetPreference:input_type -> raftogram.v1.SetPreferenceRequest
-	120, // 101: raftogram.v1.Messenger.ListPreferences:input_type -> raftogram.v1.ListPreferencesRequest
-	34,  // 102: raftogram.v1.Messenger.UploadFile:input_type -> raftogram.v1.UploadFileRequest
-	35,  // 103: raftogram.v1.Messenger.DiscardUpload:input_type -> raftogram.v1.DiscardUploadRequest
-	42,  // 104: raftogram.v1.Messenger.DownloadFile:input_type -> raftogram.v1.DownloadFileRequest
-	37,  // 105: raftogram.v1.Messenger.ListFileUsage:input_type -> raftogram.v1.ListFileUsageRequest
-	40,  // 106: raftogram.v1.Messenger.DeleteUserFiles:input_type -> raftogram.v1.DeleteUserFilesRequest
-	44,  // 107: raftogram.v1.Messenger.SearchMessages:input_type -> raftogram.v1.SearchMessagesRequest
-	23,  // 108: raftogram.v1.Messenger.SetCommands:input_type -> raftogram.v1.SetCommandsRequest
-	25,  // 109: raftogram.v1.Messenger.ListCommands:input_type -> raftogram.v1.ListCommandsRequest
-	28,  // 110: raftogram.v1.Messenger.RunCommand:input_type -> raftogram.v1.RunCommandRequest
-	29,  // 111: raftogram.v1.Messenger.PressButton:input_type -> raftogram.v1.PressButtonRequest
-	31,  // 112: raftogram.v1.Messenger.GetInteraction:input_type -> raftogram.v1.GetInteractionRequest
-	7,   // 113: raftogram.v1.Messenger.CreateChannel:output_type -> raftogram.v1.CreateChannelResponse
-	10,  // 114: raftogram.v1.Messenger.SendMessage:output_type -> raftogram.v1.SendMessageResponse
-	12,  // 115: raftogram.v1.Messenger.SendMessages:output_type -> raftogram.v1.SendMessagesResponse
-	14,  // 116: raftogram.v1.Messenger.Publish:output_type -> raftogram.v1.PublishResponse
-	16,  // 117: raftogram.v1.Messenger.ReadHistory:output_type -> raftogram.v1.ReadHistoryResponse
-	48,  // 118: raftogram.v1.Messenger.ListChannels:output_type -> raftogram.v1.ListChannelsResponse
-	18,  // 119: raftogram.v1.Messenger.Subscribe:output_type -> raftogram.v1.SubscribeChunk
-	86,  // 120: raftogram.v1.Messenger.ReadRelated:output_type -> raftogram.v1.ReadRelatedResponse
-	88,  // 121: raftogram.v1.Messenger.ReadReplies:output_type -> raftogram.v1.ReadRepliesResponse
-	90,  // 122: raftogram.v1.Messenger.MarkRead:output_type -> raftogram.v1.MarkReadResponse
-	92,  // 123: raftogram.v1.Messenger.ListUnread:output_type -> raftogram.v1.ListUnreadResponse
-	82,  // 124: raftogram.v1.Messenger.GetPresence:output_type -> raftogram.v1.GetPresenceResponse
-	84,  // 125: raftogram.v1.Messenger.SendSignal:output_type -> raftogram.v1.SendSignalResponse
-	76,  // 126: raftogram.v1.Messenger.UpdateChannel:output_type -> raftogram.v1.UpdateChannelResponse
-	78,  // 127: raftogram.v1.Messenger.PurgeChannel:output_type -> raftogram.v1.PurgeChannelResponse
-	80,  // 128: raftogram.v1.Messenger.DeleteChannel:output_type -> raftogram.v1.DeleteChannelResponse
-	59,  // 129: raftogram.v1.Messenger.CreatePrivateChannel:output_type -> raftogram.v1.ChannelResponse
-	62,  // 130: raftogram.v1.Messenger.OpenDirect:output_type -> raftogram.v1.OpenDirectResponse
-	59,  // 131: raftogram.v1.Messenger.AddChannelMembers:output_type -> raftogram.v1.ChannelResponse
-	65,  // 132: raftogram.v1.Messenger.RemoveChannelMember:output_type -> raftogram.v1.RemoveChannelMemberResponse
-	68,  // 133: raftogram.v1.Messenger.ListChannelMembers:output_type -> raftogram.v1.ListChannelMembersResponse
-	59,  // 134: raftogram.v1.Messenger.SetChannelOwner:output_type -> raftogram.v1.ChannelResponse
-	59,  // 135: raftogram.v1.Messenger.SetTopic:output_type -> raftogram.v1.ChannelResponse
-	73,  // 136: raftogram.v1.Messenger.WatchChannels:output_type -> raftogram.v1.WatchChannelsResponse
-	59,  // 137: raftogram.v1.Messenger.JoinChannel:output_type -> raftogram.v1.ChannelResponse
-	59,  // 138: raftogram.v1.Messenger.LeaveChannel:output_type -> raftogram.v1.ChannelResponse
-	97,  // 139: raftogram.v1.Messenger.SetChannelSettings:output_type -> raftogram.v1.SetChannelSettingsResponse
-	59,  // 140: raftogram.v1.Messenger.SetChannelDefault:output_type -> raftogram.v1.ChannelResponse
-	59,  // 141: raftogram.v1.Messenger.ArchiveChannel:output_type -> raftogram.v1.ChannelResponse
-	59,  // 142: raftogram.v1.Messenger.SetChannelPolicy:output_type -> raftogram.v1.ChannelResponse
-	59,  // 143: raftogram.v1.Messenger.MakeChannelPrivate:output_type -> raftogram.v1.ChannelResponse
-	54,  // 144: raftogram.v1.Messenger.TrashChannel:output_type -> raftogram.v1.TrashChannelResponse
-	59,  // 145: raftogram.v1.Messenger.RestoreChannel:output_type -> raftogram.v1.ChannelResponse
-	58,  // 146: raftogram.v1.Messenger.ListTrash:output_type -> raftogram.v1.ListTrashResponse
-	101, // 147: raftogram.v1.Messenger.ReadThread:output_type -> raftogram.v1.ReadThreadResponse
-	104, // 148: raftogram.v1.Messenger.GetThreads:output_type -> raftogram.v1.GetThreadsResponse
-	107, // 149: raftogram.v1.Messenger.ListThreads:output_type -> raftogram.v1.ListThreadsResponse
-	109, // 150: raftogram.v1.Messenger.FollowThread:output_type -> raftogram.v1.FollowThreadResponse
-	112, // 151: raftogram.v1.Messenger.ListInbox:output_type -> raftogram.v1.ListInboxResponse
-	114, // 152: raftogram.v1.Messenger.SetPinned:output_type -> raftogram.v1.SetPinnedResponse
-	117, // 153: raftogram.v1.Messenger.ListPins:output_type -> raftogram.v1.ListPinsResponse
-	119, // 154: raftogram.v1.Messenger.SetPreference:output_type -> raftogram.v1.SetPreferenceResponse
-	122, // 155: raftogram.v1.Messenger.ListPreferences:output_type -> raftogram.v1.ListPreferencesResponse
-	33,  // 156: raftogram.v1.Messenger.UploadFile:output_type -> raftogram.v1.File
-	36,  // 157: raftogram.v1.Messenger.DiscardUpload:output_type -> raftogram.v1.DiscardUploadResponse
-	43,  // 158: raftogram.v1.Messenger.DownloadFile:output_type -> raftogram.v1.DownloadFileResponse
-	39,  // 159: raftogram.v1.Messenger.ListFileUsage:output_type -> raftogram.v1.ListFileUsageResponse
-	41,  // 160: raftogram.v1.Messenger.DeleteUserFiles:output_type -> raftogram.v1.DeleteUserFilesResponse
-	46,  // 161: raftogram.v1.Messenger.SearchMessages:output_type -> raftogram.v1.SearchMessagesResponse
-	24,  // 162: raftogram.v1.Messenger.SetCommands:output_type -> raftogram.v1.SetCommandsResponse
-	27,  // 163: raftogram.v1.Messenger.ListCommands:output_type -> raftogram.v1.ListCommandsResponse
-	30,  // 164: raftogram.v1.Messenger.RunCommand:output_type -> raftogram.v1.InteractionResponse
-	30,  // 165: raftogram.v1.Messenger.PressButton:output_type -> raftogram.v1.InteractionResponse
-	32,  // 166: raftogram.v1.Messenger.GetInteraction:output_type -> raftogram.v1.GetInteractionResponse
-	113, // [113:167] is the sub-list for method output_type
-	59,  // [59:113] is the sub-list for method input_type
-	59,  // [59:59] is the sub-list for extension type_name
-	59,  // [59:59] is the sub-list for extension extendee
-	0,   // [0:59] is the sub-list for field type_name
+	8,   // 59: raftogram.v1.Scheduled.message:type_name -> raftogram.v1.SendMessageRequest
+	8,   // 60: raftogram.v1.ScheduleMessageRequest.message:type_name -> raftogram.v1.SendMessageRequest
+	124, // 61: raftogram.v1.ScheduleMessageResponse.scheduled:type_name -> raftogram.v1.Scheduled
+	124, // 62: raftogram.v1.ListScheduledResponse.scheduled:type_name -> raftogram.v1.Scheduled
+	33,  // 63: raftogram.v1.ListScheduledResponse.files:type_name -> raftogram.v1.File
+	131, // 64: raftogram.v1.SetEmojiResponse.emoji:type_name -> raftogram.v1.Emoji
+	131, // 65: raftogram.v1.ListEmojiResponse.emoji:type_name -> raftogram.v1.Emoji
+	6,   // 66: raftogram.v1.Messenger.CreateChannel:input_type -> raftogram.v1.CreateChannelRequest
+	8,   // 67: raftogram.v1.Messenger.SendMessage:input_type -> raftogram.v1.SendMessageRequest
+	11,  // 68: raftogram.v1.Messenger.SendMessages:input_type -> raftogram.v1.SendMessagesRequest
+	13,  // 69: raftogram.v1.Messenger.Publish:input_type -> raftogram.v1.PublishRequest
+	15,  // 70: raftogram.v1.Messenger.ReadHistory:input_type -> raftogram.v1.ReadHistoryRequest
+	47,  // 71: raftogram.v1.Messenger.ListChannels:input_type -> raftogram.v1.ListChannelsRequest
+	17,  // 72: raftogram.v1.Messenger.Subscribe:input_type -> raftogram.v1.SubscribeRequest
+	85,  // 73: raftogram.v1.Messenger.ReadRelated:input_type -> raftogram.v1.ReadRelatedRequest
+	87,  // 74: raftogram.v1.Messenger.ReadReplies:input_type -> raftogram.v1.ReadRepliesRequest
+	89,  // 75: raftogram.v1.Messenger.MarkRead:input_type -> raftogram.v1.MarkReadRequest
+	91,  // 76: raftogram.v1.Messenger.ListUnread:input_type -> raftogram.v1.ListUnreadRequest
+	81,  // 77: raftogram.v1.Messenger.GetPresence:input_type -> raftogram.v1.GetPresenceRequest
+	83,  // 78: raftogram.v1.Messenger.SendSignal:input_type -> raftogram.v1.SendSignalRequest
+	75,  // 79: raftogram.v1.Messenger.UpdateChannel:input_type -> raftogram.v1.UpdateChannelRequest
+	77,  // 80: raftogram.v1.Messenger.PurgeChannel:input_type -> raftogram.v1.PurgeChannelRequest
+	79,  // 81: raftogram.v1.Messenger.DeleteChannel:input_type -> raftogram.v1.DeleteChannelRequest
+	60,  // 82: raftogram.v1.Messenger.CreatePrivateChannel:input_type -> raftogram.v1.CreatePrivateChannelRequest
+	61,  // 83: raftogram.v1.Messenger.OpenDirect:input_type -> raftogram.v1.OpenDirectRequest
+	63,  // 84: raftogram.v1.Messenger.AddChannelMembers:input_type -> raftogram.v1.AddChannelMembersRequest
+	64,  // 85: raftogram.v1.Messenger.RemoveChannelMember:input_type -> raftogram.v1.RemoveChannelMemberRequest
+	66,  // 86: raftogram.v1.Messenger.ListChannelMembers:input_type -> raftogram.v1.ListChannelMembersRequest
+	69,  // 87: raftogram.v1.Messenger.SetChannelOwner:input_type -> raftogram.v1.SetChannelOwnerRequest
+	70,  // 88: raftogram.v1.Messenger.SetTopic:input_type -> raftogram.v1.SetTopicRequest
+	71,  // 89: raftogram.v1.Messenger.WatchChannels:input_type -> raftogram.v1.WatchChannelsRequest
+	94,  // 90: raftogram.v1.Messenger.JoinChannel:input_type -> raftogram.v1.JoinChannelRequest
+	95,  // 91: raftogram.v1.Messenger.LeaveChannel:input_type -> raftogram.v1.LeaveChannelRequest
+	96,  // 92: raftogram.v1.Messenger.SetChannelSettings:input_type -> raftogram.v1.SetChannelSettingsRequest
+	98,  // 93: raftogram.v1.Messenger.SetChannelDefault:input_type -> raftogram.v1.SetChannelDefaultRequest
+	99,  // 94: raftogram.v1.Messenger.ArchiveChannel:input_type -> raftogram.v1.ArchiveChannelRequest
+	51,  // 95: raftogram.v1.Messenger.SetChannelPolicy:input_type -> raftogram.v1.SetChannelPolicyRequest
+	52,  // 96: raftogram.v1.Messenger.MakeChannelPrivate:input_type -> raftogram.v1.MakeChannelPrivateRequest
+	53,  // 97: raftogram.v1.Messenger.TrashChannel:input_type -> raftogram.v1.TrashChannelRequest
+	55,  // 98: raftogram.v1.Messenger.RestoreChannel:input_type -> raftogram.v1.RestoreChannelRequest
+	56,  // 99: raftogram.v1.Messenger.ListTrash:input_type -> raftogram.v1.ListTrashRequest
+	100, // 100: raftogram.v1.Messenger.ReadThread:input_type -> raftogram.v1.ReadThreadRequest
+	102, // 101: raftogram.v1.Messenger.GetThreads:input_type -> raftogram.v1.GetThreadsRequest
+	105, // 102: raftogram.v1.Messenger.ListThreads:input_type -> raftogram.v1.ListThreadsRequest
+	108, // 103: raftogram.v1.Messenger.FollowThread:input_type -> raftogram.v1.FollowThreadRequest
+	110, // 104: raftogram.v1.Messenger.ListInbox:input_type -> raftogram.v1.ListInboxRequest
+	113, // 105: raftogram.v1.Messenger.SetPinned:input_type -> raftogram.v1.SetPinnedRequest
+	115, // 106: raftogram.v1.Messenger.ListPins:input_type -> raftogram.v1.ListPinsRequest
+	118, // 107: raftogram.v1.Messenger.SetPreference:input_type -> raftogram.v1.SetPreferenceRequest
+	120, // 108: raftogram.v1.Messenger.ListPreferences:input_type -> raftogram.v1.ListPreferencesRequest
+	34,  // 109: raftogram.v1.Messenger.UploadFile:input_type -> raftogram.v1.UploadFileRequest
+	35,  // 110: raftogram.v1.Messenger.DiscardUpload:input_type -> raftogram.v1.DiscardUploadRequest
+	42,  // 111: raftogram.v1.Messenger.DownloadFile:input_type -> raftogram.v1.DownloadFileRequest
+	37,  // 112: raftogram.v1.Messenger.ListFileUsage:input_type -> raftogram.v1.ListFileUsageRequest
+	40,  // 113: raftogram.v1.Messenger.DeleteUserFiles:input_type -> raftogram.v1.DeleteUserFilesRequest
+	44,  // 114: raftogram.v1.Messenger.SearchMessages:input_type -> raftogram.v1.SearchMessagesRequest
+	23,  // 115: raftogram.v1.Messenger.SetCommands:input_type -> raftogram.v1.SetCommandsRequest
+	25,  // 116: raftogram.v1.Messenger.ListCommands:input_type -> raftogram.v1.ListCommandsRequest
+	28,  // 117: raftogram.v1.Messenger.RunCommand:input_type -> raftogram.v1.RunCommandRequest
+	29,  // 118: raftogram.v1.Messenger.PressButton:input_type -> raftogram.v1.PressButtonRequest
+	31,  // 119: raftogram.v1.Messenger.GetInteraction:input_type -> raftogram.v1.GetInteractionRequest
+	125, // 120: raftogram.v1.Messenger.ScheduleMessage:input_type -> raftogram.v1.ScheduleMessageRequest
+	127, // 121: raftogram.v1.Messenger.ListScheduled:input_type -> raftogram.v1.ListScheduledRequest
+	129, // 122: raftogram.v1.Messenger.CancelScheduled:input_type -> raftogram.v1.CancelScheduledRequest
+	132, // 123: raftogram.v1.Messenger.SetEmoji:input_type -> raftogram.v1.SetEmojiRequest
+	134, // 124: raftogram.v1.Messenger.DeleteEmoji:input_type -> raftogram.v1.DeleteEmojiRequest
+	136, // 125: raftogram.v1.Messenger.ListEmoji:input_type -> raftogram.v1.ListEmojiRequest
+	138, // 126: raftogram.v1.Messenger.GetEmoji:input_type -> raftogram.v1.GetEmojiRequest
+	7,   // 127: raftogram.v1.Messenger.CreateChannel:output_type -> raftogram.v1.CreateChannelResponse
+	10,  // 128: raftogram.v1.Messenger.SendMessage:output_type -> raftogram.v1.SendMessageResponse
+	12,  // 129: raftogram.v1.Messenger.SendMessages:output_type -> raftogram.v1.SendMessagesResponse
+	14,  // 130: raftogram.v1.Messenger.Publish:output_type -> raftogram.v1.PublishResponse
+	16,  // 131: raftogram.v1.Messenger.ReadHistory:output_type -> raftogram.v1.ReadHistoryResponse
+	48,  // 132: raftogram.v1.Messenger.ListChannels:output_type -> raftogram.v1.ListChannelsResponse
+	18,  // 133: raftogram.v1.Messenger.Subscribe:output_type -> raftogram.v1.SubscribeChunk
+	86,  // 134: raftogram.v1.Messenger.ReadRelated:output_type -> raftogram.v1.ReadRelatedResponse
+	88,  // 135: raftogram.v1.Messenger.ReadReplies:output_type -> raftogram.v1.ReadRepliesResponse
+	90,  // 136: raftogram.v1.Messenger.MarkRead:output_type -> raftogram.v1.MarkReadResponse
+	92,  // 137: raftogram.v1.Messenger.ListUnread:output_type -> raftogram.v1.ListUnreadResponse
+	82,  // 138: raftogram.v1.Messenger.GetPresence:output_type -> raftogram.v1.GetPresenceResponse
+	84,  // 139: raftogram.v1.Messenger.SendSignal:output_type -> raftogram.v1.SendSignalResponse
+	76,  // 140: raftogram.v1.Messenger.UpdateChannel:output_type -> raftogram.v1.UpdateChannelResponse
+	78,  // 141: raftogram.v1.Messenger.PurgeChannel:output_type -> raftogram.v1.PurgeChannelResponse
+	80,  // 142: raftogram.v1.Messenger.DeleteChannel:output_type -> raftogram.v1.DeleteChannelResponse
+	59,  // 143: raftogram.v1.Messenger.CreatePrivateChannel:output_type -> raftogram.v1.ChannelResponse
+	62,  // 144: raftogram.v1.Messenger.OpenDirect:output_type -> raftogram.v1.OpenDirectResponse
+	59,  // 145: raftogram.v1.Messenger.AddChannelMembers:output_type -> raftogram.v1.ChannelResponse
+	65,  // 146: raftogram.v1.Messenger.RemoveChannelMember:output_type -> raftogram.v1.RemoveChannelMemberResponse
+	68,  // 147: raftogram.v1.Messenger.ListChannelMembers:output_type -> raftogram.v1.ListChannelMembersResponse
+	59,  // 148: raftogram.v1.Messenger.SetChannelOwner:output_type -> raftogram.v1.ChannelResponse
+	59,  // 149: raftogram.v1.Messenger.SetTopic:output_type -> raftogram.v1.ChannelResponse
+	73,  // 150: raftogram.v1.Messenger.WatchChannels:output_type -> raftogram.v1.WatchChannelsResponse
+	59,  // 151: raftogram.v1.Messenger.JoinChannel:output_type -> raftogram.v1.ChannelResponse
+	59,  // 152: raftogram.v1.Messenger.LeaveChannel:output_type -> raftogram.v1.ChannelResponse
+	97,  // 153: raftogram.v1.Messenger.SetChannelSettings:output_type -> raftogram.v1.SetChannelSettingsResponse
+	59,  // 154: raftogram.v1.Messenger.SetChannelDefault:output_type -> raftogram.v1.ChannelResponse
+	59,  // 155: raftogram.v1.Messenger.ArchiveChannel:output_type -> raftogram.v1.ChannelResponse
+	59,  // 156: raftogram.v1.Messenger.SetChannelPolicy:output_type -> raftogram.v1.ChannelResponse
+	59,  // 157: raftogram.v1.Messenger.MakeChannelPrivate:output_type -> raftogram.v1.ChannelResponse
+	54,  // 158: raftogram.v1.Messenger.TrashChannel:output_type -> raftogram.v1.TrashChannelResponse
+	59,  // 159: raftogram.v1.Messenger.RestoreChannel:output_type -> raftogram.v1.ChannelResponse
+	58,  // 160: raftogram.v1.Messenger.ListTrash:output_type -> raftogram.v1.ListTrashResponse
+	101, // 161: raftogram.v1.Messenger.ReadThread:output_type -> raftogram.v1.ReadThreadResponse
+	104, // 162: raftogram.v1.Messenger.GetThreads:output_type -> raftogram.v1.GetThreadsResponse
+	107, // 163: raftogram.v1.Messenger.ListThreads:output_type -> raftogram.v1.ListThreadsResponse
+	109, // 164: raftogram.v1.Messenger.FollowThread:output_type -> raftogram.v1.FollowThreadResponse
+	112, // 165: raftogram.v1.Messenger.ListInbox:output_type -> raftogram.v1.ListInboxResponse
+	114, // 166: raftogram.v1.Messenger.SetPinned:output_type -> raftogram.v1.SetPinnedResponse
+	117, // 167: raftogram.v1.Messenger.ListPins:output_type -> raftogram.v1.ListPinsResponse
+	119, // 168: raftogram.v1.Messenger.SetPreference:output_type -> raftogram.v1.SetPreferenceResponse
+	122, // 169: raftogram.v1.Messenger.ListPreferences:output_type -> raftogram.v1.ListPreferencesResponse
+	33,  // 170: raftogram.v1.Messenger.UploadFile:output_type -> raftogram.v1.File
+	36,  // 171: raftogram.v1.Messenger.DiscardUpload:output_type -> raftogram.v1.DiscardUploadResponse
+	43,  // 172: raftogram.v1.Messenger.DownloadFile:output_type -> raftogram.v1.DownloadFileResponse
+	39,  // 173: raftogram.v1.Messenger.ListFileUsage:output_type -> raftogram.v1.ListFileUsageResponse
+	41,  // 174: raftogram.v1.Messenger.DeleteUserFiles:output_type -> raftogram.v1.DeleteUserFilesResponse
+	46,  // 175: raftogram.v1.Messenger.SearchMessages:output_type -> raftogram.v1.SearchMessagesResponse
+	24,  // 176: raftogram.v1.Messenger.SetCommands:output_type -> raftogram.v1.SetCommandsResponse
+	27,  // 177: raftogram.v1.Messenger.ListCommands:output_type -> raftogram.v1.ListCommandsResponse
+	30,  // 178: raftogram.v1.Messenger.RunCommand:output_type -> raftogram.v1.InteractionResponse
+	30,  // 179: raftogram.v1.Messenger.PressButton:output_type -> raftogram.v1.InteractionResponse
+	32,  // 180: raftogram.v1.Messenger.GetInteraction:output_type -> raftogram.v1.GetInteractionResponse
+	126, // 181: raftogram.v1.Messenger.ScheduleMessage:output_type -> raftogram.v1.ScheduleMessageResponse
+	128, // 182: raftogram.v1.Messenger.ListScheduled:output_type -> raftogram.v1.ListScheduledResponse
+	130, // 183: raftogram.v1.Messenger.CancelScheduled:output_type -> raftogram.v1.CancelScheduledResponse
+	133, // 184: raftogram.v1.Messenger.SetEmoji:output_type -> raftogram.v1.SetEmojiResponse
+	135, // 185: raftogram.v1.Messenger.DeleteEmoji:output_type -> raftogram.v1.DeleteEmojiResponse
+	137, // 186: raftogram.v1.Messenger.ListEmoji:output_type -> raftogram.v1.ListEmojiResponse
+	139, // 187: raftogram.v1.Messenger.GetEmoji:output_type -> raftogram.v1.GetEmojiResponse
+	127, // [127:188] is the sub-list for method output_type
+	66,  // [66:127] is the sub-list for method input_type
+	66,  // [66:66] is the sub-list for extension type_name
+	66,  // [66:66] is the sub-list for extension extendee
+	0,   // [0:66] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_messaging_proto_init() }
@@ -9041,7 +10013,7 @@ func file_raftogram_v1_messaging_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_messaging_proto_rawDesc), len(file_raftogram_v1_messaging_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   118,
+			NumMessages:   134,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -76,6 +76,13 @@ const (
 	Messenger_RunCommand_FullMethodName           = "/raftogram.v1.Messenger/RunCommand"
 	Messenger_PressButton_FullMethodName          = "/raftogram.v1.Messenger/PressButton"
 	Messenger_GetInteraction_FullMethodName       = "/raftogram.v1.Messenger/GetInteraction"
+	Messenger_ScheduleMessage_FullMethodName      = "/raftogram.v1.Messenger/ScheduleMessage"
+	Messenger_ListScheduled_FullMethodName        = "/raftogram.v1.Messenger/ListScheduled"
+	Messenger_CancelScheduled_FullMethodName      = "/raftogram.v1.Messenger/CancelScheduled"
+	Messenger_SetEmoji_FullMethodName             = "/raftogram.v1.Messenger/SetEmoji"
+	Messenger_DeleteEmoji_FullMethodName          = "/raftogram.v1.Messenger/DeleteEmoji"
+	Messenger_ListEmoji_FullMethodName            = "/raftogram.v1.Messenger/ListEmoji"
+	Messenger_GetEmoji_FullMethodName             = "/raftogram.v1.Messenger/GetEmoji"
 )
 
 // MessengerClient is the client API for Messenger service.
@@ -225,6 +232,20 @@ type MessengerClient interface {
 	PressButton(ctx context.Context, in *PressButtonRequest, opts ...grpc.CallOption) (*InteractionResponse, error)
 	// Says whether the bot has acknowledged one of the caller's commands or presses.
 	GetInteraction(ctx context.Context, in *GetInteractionRequest, opts ...grpc.CallOption) (*GetInteractionResponse, error)
+	// Stores a message or a reminder, which the cluster sends once, at its time. An account may have 100.
+	ScheduleMessage(ctx context.Context, in *ScheduleMessageRequest, opts ...grpc.CallOption) (*ScheduleMessageResponse, error)
+	// Lists the caller's scheduled messages and reminders, also those that have failed.
+	ListScheduled(ctx context.Context, in *ListScheduledRequest, opts ...grpc.CallOption) (*ListScheduledResponse, error)
+	// Removes one of the caller's scheduled messages. Fails with NOT_FOUND once it is sent.
+	CancelScheduled(ctx context.Context, in *CancelScheduledRequest, opts ...grpc.CallOption) (*CancelScheduledResponse, error)
+	// Adds a custom emoji, or another name for one. Guests cannot.
+	SetEmoji(ctx context.Context, in *SetEmojiRequest, opts ...grpc.CallOption) (*SetEmojiResponse, error)
+	// Deletes a custom emoji and its aliases. Only its creator or an admin can.
+	DeleteEmoji(ctx context.Context, in *DeleteEmojiRequest, opts ...grpc.CallOption) (*DeleteEmojiResponse, error)
+	// Lists the custom emoji by name.
+	ListEmoji(ctx context.Context, in *ListEmojiRequest, opts ...grpc.CallOption) (*ListEmojiResponse, error)
+	// Returns a custom emoji's image. Over HTTP, a GET of the emoji's url returns the image itself.
+	GetEmoji(ctx context.Context, in *GetEmojiRequest, opts ...grpc.CallOption) (*GetEmojiResponse, error)
 }
 
 type messengerClient struct {
@@ -808,6 +829,76 @@ func (c *messengerClient) GetInteraction(ctx context.Context, in *GetInteraction
 	return out, nil
 }
 
+func (c *messengerClient) ScheduleMessage(ctx context.Context, in *ScheduleMessageRequest, opts ...grpc.CallOption) (*ScheduleMessageResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ScheduleMessageResponse)
+	err := c.cc.Invoke(ctx, Messenger_ScheduleMessage_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *messengerClient) ListScheduled(ctx context.Context, in *ListScheduledRequest, opts ...grpc.CallOption) (*ListScheduledResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListScheduledResponse)
+	err := c.cc.Invoke(ctx, Messenger_ListScheduled_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *messengerClient) CancelScheduled(ctx context.Context, in *CancelScheduledRequest, opts ...grpc.CallOption) (*CancelScheduledResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CancelScheduledResponse)
+	err := c.cc.Invoke(ctx, Messenger_CancelScheduled_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *messengerClient) SetEmoji(ctx context.Context, in *SetEmojiRequest, opts ...grpc.CallOption) (*SetEmojiResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SetEmojiResponse)
+	err := c.cc.Invoke(ctx, Messenger_SetEmoji_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *messengerClient) DeleteEmoji(ctx context.Context, in *DeleteEmojiRequest, opts ...grpc.CallOption) (*DeleteEmojiResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DeleteEmojiResponse)
+	err := c.cc.Invoke(ctx, Messenger_DeleteEmoji_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *messengerClient) ListEmoji(ctx context.Context, in *ListEmojiRequest, opts ...grpc.CallOption) (*ListEmojiResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListEmojiResponse)
+	err := c.cc.Invoke(ctx, Messenger_ListEmoji_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *messengerClient) GetEmoji(ctx context.Context, in *GetEmojiRequest, opts ...grpc.CallOption) (*GetEmojiResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetEmojiResponse)
+	err := c.cc.Invoke(ctx, Messenger_GetEmoji_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // MessengerServer is the server API for Messenger service.
 // All implementations must embed UnimplementedMessengerServer
 // for forward compatibility.
@@ -955,6 +1046,20 @@ type MessengerServer interface {
 	PressButton(context.Context, *PressButtonRequest) (*InteractionResponse, error)
 	// Says whether the bot has acknowledged one of the caller's commands or presses.
 	GetInteraction(context.Context, *GetInteractionRequest) (*GetInteractionResponse, error)
+	// Stores a message or a reminder, which the cluster sends once, at its time. An account may have 100.
+	ScheduleMessage(context.Context, *ScheduleMessageRequest) (*ScheduleMessageResponse, error)
+	// Lists the caller's scheduled messages and reminders, also those that have failed.
+	ListScheduled(context.Context, *ListScheduledRequest) (*ListScheduledResponse, error)
+	// Removes one of the caller's scheduled messages. Fails with NOT_FOUND once it is sent.
+	CancelScheduled(context.Context, *CancelScheduledRequest) (*CancelScheduledResponse, error)
+	// Adds a custom emoji, or another name for one. Guests cannot.
+	SetEmoji(context.Context, *SetEmojiRequest) (*SetEmojiResponse, error)
+	// Deletes a custom emoji and its aliases. Only its creator or an admin can.
+	DeleteEmoji(context.Context, *DeleteEmojiRequest) (*DeleteEmojiResponse, error)
+	// Lists the custom emoji by name.
+	ListEmoji(context.Context, *ListEmojiRequest) (*ListEmojiResponse, error)
+	// Returns a custom emoji's image. Over HTTP, a GET of the emoji's url returns the image itself.
+	GetEmoji(context.Context, *GetEmojiRequest) (*GetEmojiResponse, error)
 	mustEmbedUnimplementedMessengerServer()
 }
 
@@ -1126,6 +1231,27 @@ func (UnimplementedMessengerServer) PressButton(context.Context, *PressButtonReq
 }
 func (UnimplementedMessengerServer) GetInteraction(context.Context, *GetInteractionRequest) (*GetInteractionResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetInteraction not implemented")
+}
+func (UnimplementedMessengerServer) ScheduleMessage(context.Context, *ScheduleMessageRequest) (*ScheduleMessageResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ScheduleMessage not implemented")
+}
+func (UnimplementedMessengerServer) ListScheduled(context.Context, *ListScheduledRequest) (*ListScheduledResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListScheduled not implemented")
+}
+func (UnimplementedMessengerServer) CancelScheduled(context.Context, *CancelScheduledRequest) (*CancelScheduledResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method CancelScheduled not implemented")
+}
+func (UnimplementedMessengerServer) SetEmoji(context.Context, *SetEmojiRequest) (*SetEmojiResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetEmoji not implemented")
+}
+func (UnimplementedMessengerServer) DeleteEmoji(context.Context, *DeleteEmojiRequest) (*DeleteEmojiResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method DeleteEmoji not implemented")
+}
+func (UnimplementedMessengerServer) ListEmoji(context.Context, *ListEmojiRequest) (*ListEmojiResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListEmoji not implemented")
+}
+func (UnimplementedMessengerServer) GetEmoji(context.Context, *GetEmojiRequest) (*GetEmojiResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetEmoji not implemented")
 }
 func (UnimplementedMessengerServer) mustEmbedUnimplementedMessengerServer() {}
 func (UnimplementedMessengerServer) testEmbeddedByValue()                   {}
@@ -2077,6 +2203,132 @@ func _Messenger_GetInteraction_Handler(srv interface{}, ctx context.Context, dec
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Messenger_ScheduleMessage_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ScheduleMessageRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).ScheduleMessage(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_ScheduleMessage_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).ScheduleMessage(ctx, req.(*ScheduleMessageRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Messenger_ListScheduled_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListScheduledRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).ListScheduled(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_ListScheduled_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).ListScheduled(ctx, req.(*ListScheduledRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Messenger_CancelScheduled_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CancelScheduledRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).CancelScheduled(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_CancelScheduled_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).CancelScheduled(ctx, req.(*CancelScheduledRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Messenger_SetEmoji_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetEmojiRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).SetEmoji(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_SetEmoji_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).SetEmoji(ctx, req.(*SetEmojiRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Messenger_DeleteEmoji_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DeleteEmojiRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).DeleteEmoji(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_DeleteEmoji_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).DeleteEmoji(ctx, req.(*DeleteEmojiRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Messenger_ListEmoji_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListEmojiRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).ListEmoji(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_ListEmoji_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).ListEmoji(ctx, req.(*ListEmojiRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Messenger_GetEmoji_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetEmojiRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MessengerServer).GetEmoji(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Messenger_GetEmoji_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MessengerServer).GetEmoji(ctx, req.(*GetEmojiRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Messenger_ServiceDesc is the grpc.ServiceDesc for Messenger service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -2279,6 +2531,34 @@ var Messenger_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "GetInteraction",
 			Handler:    _Messenger_GetInteraction_Handler,
+		},
+		{
+			MethodName: "ScheduleMessage",
+			Handler:    _Messenger_ScheduleMessage_Handler,
+		},
+		{
+			MethodName: "ListScheduled",
+			Handler:    _Messenger_ListScheduled_Handler,
+		},
+		{
+			MethodName: "CancelScheduled",
+			Handler:    _Messenger_CancelScheduled_Handler,
+		},
+		{
+			MethodName: "SetEmoji",
+			Handler:    _Messenger_SetEmoji_Handler,
+		},
+		{
+			MethodName: "DeleteEmoji",
+			Handler:    _Messenger_DeleteEmoji_Handler,
+		},
+		{
+			MethodName: "ListEmoji",
+			Handler:    _Messenger_ListEmoji_Handler,
+		},
+		{
+			MethodName: "GetEmoji",
+			Handler:    _Messenger_GetEmoji_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -1,6 +1,8 @@
 /* Finding, creating and administering accounts. */
 #include "base/errors.h"
 #include "base/unconst.h"
+#include "chat/notifications/notifications.h"
+#include "chat/records/record_queries.h"
 #include "dispatch/handler.h"
 #include "dispatch/login/account_status.h"
 #include "dispatch/login/readable_id.h"
@@ -81,6 +83,7 @@ struct user_rows {
     struct buf account;
     struct buf folded;
     struct buf urls; /* a list, for name_messages() */
+    char (*zones)[NOTIFICATIONS_ZONE_BYTES_MAX + 1];
     size_t count;
     Raftogram__V1__User *list[PAGE_LIMIT_MAX + 1];
 };
@@ -116,6 +119,7 @@ static void finish_rows(struct user_rows *rows, int rc, const ProtobufCMessage *
     buf_finish(&rows->folded);
     buf_finish(&rows->urls);
     free(rows->contacts);
+    free(rows->zones);
     free(rows);
 }
 
@@ -228,6 +232,32 @@ static int name_messages(struct user_rows *rows, const char *channel_id)
     return 0;
 }
 
+/* A guest learns only the name and the picture of others. */
+static int add_time_zones(struct user_rows *rows)
+{
+    const struct principal *caller = rows->work->call->caller.principal;
+    rows->zones = calloc(rows->count + 1, sizeof(*rows->zones));
+    int rc = rows->zones != NULL ? 0 : ERR_NOMEM;
+    for (size_t i = 0; rc == 0 && i < rows->count; i++) {
+        Raftogram__V1__User *user = rows->list[i];
+        if (user->is_disabled ||
+            (principal_is_guest(caller) && strcmp(user->user_id, caller->subject) != 0)) {
+            continue;
+        }
+        const struct reader_key reader = reader_key_of(bytes_of_text(user->user_id));
+        struct notification_settings settings;
+        buf_reset(&rows->account);
+        rc = CHAT_READ(rows->work->dispatch->chat, &rows->account, &settings,
+                       notification_settings_record, &reader);
+        if (rc == 0 && settings.time_zone.size > 0) {
+            user->zone_case = RAFTOGRAM__V1__USER__ZONE_TIME_ZONE;
+            user->time_zone =
+                memcpy(rows->zones[i], settings.time_zone.data, settings.time_zone.size);
+        }
+    }
+    return rc;
+}
+
 static void respond_users(struct work *work)
 {
     const Raftogram__V1__GetUsersRequest *request = (const void *)work->call->request;
@@ -244,6 +274,9 @@ static void respond_users(struct work *work)
     }
     if (rc == 0 && request->n_sequences > 0) {
         rc = name_messages(rows, request->channel_id);
+    }
+    if (rc == 0 && request->with_time_zones) {
+        rc = add_time_zones(rows);
     }
     Raftogram__V1__GetUsersResponse response = RAFTOGRAM__V1__GET_USERS_RESPONSE__INIT;
     response.n_users = rows->count;

@@ -148,6 +148,32 @@ test('a click on a name or a picture opens the card, with the id, the status and
   await shot(hers, 'people-direct');
 });
 
+test('a card has the local time once its person has chosen to show it, but not for a guest', async () => {
+  const zoneFor = async (client) => (await client.call('GetUsers', { userIds: ['ann'], withTimeZones: true })).users[0].timeZone;
+  await ann.call('SetNotifications', { settings: { isMailOff: true } });
+  await ann.call('SendMessage', { channelId: 'general', payload: btoa('Namaste') });
+  const page = await team.open(browser, ann, '#general', { ...WITHOUT_WORKER, timezoneId: 'Asia/Tokyo', hasTouch: true, isMobile: true, viewport: { width: 390, height: 664 } });
+  const openCard = () => page.locator('.author', { hasText: 'Ann Archer' }).last().tap();
+  await openCard();
+  const offer = page.getByRole('button', { name: 'Show others my local time, in Asia/Tokyo' });
+  await offer.waitFor();
+  await shot(page, 'people-own-card');
+  await offer.click();
+  await until('the zone', async () => await zoneFor(root) === 'Asia/Tokyo');
+  assert.equal((await ann.call('GetNotifications', {})).settings.isMailOff, true);
+
+  await page.keyboard.press('Escape');
+  await ann.call('SetNotifications', { settings: { timeZone: 'America/St_Johns' } });
+  await page.clock.setFixedTime('2025-01-06T01:00:00Z');
+  await openCard();
+  await page.locator('#person-time', { hasText: /^Local time: Sunday 9:30\sPM$/ }).waitFor();
+  await shot(page, 'people-local-time');
+  await page.context().close();
+  const invite = await root.call('CreateInvite', { isGuest: true, channelIds: ['general'] });
+  assert.equal(await zoneFor(await team.register(invite.code, 'gus')), undefined);
+  assert.equal((await root.call('GetUsers', { userIds: ['ann'] })).users[0].timeZone, undefined);
+});
+
 test('the sign beside a direct message follows "do not disturb" and being online', async () => {
   const sign = '#direct-list [data-avatar=soren]';
   await hers.locator(`${sign}[data-sign=quiet]`).waitFor();

@@ -63,6 +63,7 @@ class User(_message.Message):
     HAS_SECOND_FACTOR_FIELD_NUMBER: _builtins.int
     NEEDS_SECOND_FACTOR_FIELD_NUMBER: _builtins.int
     IS_EMAIL_CONFIRMED_FIELD_NUMBER: _builtins.int
+    TIME_ZONE_FIELD_NUMBER: _builtins.int
     user_id: _builtins.str
     """[a-z][a-z0-9_-]{0,31}; never changes"""
     display_name: _builtins.str
@@ -92,6 +93,7 @@ class User(_message.Message):
     """Only for the user and for admins: auth.accounts.second_factor demands one, and there is none."""
     is_email_confirmed: _builtins.bool
     """Only for the user and for admins. ConfirmEmail, a mailed invite or single sign-on confirms an address."""
+    time_zone: _builtins.str
     @_builtins.property
     def roles(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """only for the user and for admins"""
@@ -121,14 +123,20 @@ class User(_message.Message):
         has_second_factor: _builtins.bool = ...,
         needs_second_factor: _builtins.bool = ...,
         is_email_confirmed: _builtins.bool = ...,
+        time_zone: _builtins.str = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["claim", b"claim", "is_unclaimed", b"is_unclaimed", "status", b"status"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["claim", b"claim", "is_unclaimed", b"is_unclaimed", "status", b"status", "time_zone", b"time_zone", "zone", b"zone"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["avatar_url", b"avatar_url", "claim", b"claim", "display_name", b"display_name", "email", b"email", "guest_until_unix_ms", b"guest_until_unix_ms", "has_second_factor", b"has_second_factor", "is_bot", b"is_bot", "is_disabled", b"is_disabled", "is_email_confirmed", b"is_email_confirmed", "is_erased", b"is_erased", "is_erasing", b"is_erasing", "is_external", b"is_external", "is_guest", b"is_guest", "is_name_shared", b"is_name_shared", "is_unclaimed", b"is_unclaimed", "needs_second_factor", b"needs_second_factor", "roles", b"roles", "status", b"status", "user_id", b"user_id"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["avatar_url", b"avatar_url", "claim", b"claim", "display_name", b"display_name", "email", b"email", "guest_until_unix_ms", b"guest_until_unix_ms", "has_second_factor", b"has_second_factor", "is_bot", b"is_bot", "is_disabled", b"is_disabled", "is_email_confirmed", b"is_email_confirmed", "is_erased", b"is_erased", "is_erasing", b"is_erasing", "is_external", b"is_external", "is_guest", b"is_guest", "is_name_shared", b"is_name_shared", "is_unclaimed", b"is_unclaimed", "needs_second_factor", b"needs_second_factor", "roles", b"roles", "status", b"status", "time_zone", b"time_zone", "user_id", b"user_id", "zone", b"zone"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_claim: _TypeAlias = _typing.Literal["is_unclaimed"]  # noqa: Y015
     _WhichOneofArgType_claim: _TypeAlias = _typing.Literal["claim", b"claim"]  # noqa: Y015
+    _WhichOneofReturnType_zone: _TypeAlias = _typing.Literal["time_zone"]  # noqa: Y015
+    _WhichOneofArgType_zone: _TypeAlias = _typing.Literal["zone", b"zone"]  # noqa: Y015
+    @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_claim) -> _WhichOneofReturnType_claim | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_zone) -> _WhichOneofReturnType_zone | None: ...
 
 Global___User: _TypeAlias = User  # noqa: Y015
 
@@ -388,8 +396,10 @@ class GetUsersRequest(_message.Message):
     USER_IDS_FIELD_NUMBER: _builtins.int
     CHANNEL_ID_FIELD_NUMBER: _builtins.int
     SEQUENCES_FIELD_NUMBER: _builtins.int
+    WITH_TIME_ZONES_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     """A guest gets only those with whom they share a channel, and the authors of these messages if they may read them."""
+    with_time_zones: _builtins.bool
     @_builtins.property
     def user_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """1 to 1000"""
@@ -404,10 +414,11 @@ class GetUsersRequest(_message.Message):
         user_ids: _abc.Iterable[_builtins.str] | None = ...,
         channel_id: _builtins.str = ...,
         sequences: _abc.Iterable[_builtins.int] | None = ...,
+        with_time_zones: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "sequences", b"sequences", "user_ids", b"user_ids"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "sequences", b"sequences", "user_ids", b"user_ids", "with_time_zones", b"with_time_zones"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

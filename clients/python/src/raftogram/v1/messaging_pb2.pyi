@@ -3502,3 +3502,398 @@ class NotLeader(_message.Message):
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___NotLeader: _TypeAlias = NotLeader  # noqa: Y015
+
+@_typing.final
+class Scheduled(_message.Message):
+    """A message or a reminder that waits for its time."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    SCHEDULED_ID_FIELD_NUMBER: _builtins.int
+    MESSAGE_FIELD_NUMBER: _builtins.int
+    SEND_UNIX_MS_FIELD_NUMBER: _builtins.int
+    IS_REMINDER_FIELD_NUMBER: _builtins.int
+    FAILURE_FIELD_NUMBER: _builtins.int
+    scheduled_id: _builtins.str
+    send_unix_ms: _builtins.int
+    is_reminder: _builtins.bool
+    failure: _builtins.str
+    """empty while it waits; otherwise the reason why it was not sent"""
+    @_builtins.property
+    def message(self) -> Global___SendMessageRequest: ...
+    def __init__(
+        self,
+        *,
+        scheduled_id: _builtins.str = ...,
+        message: Global___SendMessageRequest | None = ...,
+        send_unix_ms: _builtins.int = ...,
+        is_reminder: _builtins.bool = ...,
+        failure: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["message", b"message"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["failure", b"failure", "is_reminder", b"is_reminder", "message", b"message", "scheduled_id", b"scheduled_id", "send_unix_ms", b"send_unix_ms"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___Scheduled: _TypeAlias = Scheduled  # noqa: Y015
+
+@_typing.final
+class ScheduleMessageRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    MESSAGE_FIELD_NUMBER: _builtins.int
+    SEND_UNIX_MS_FIELD_NUMBER: _builtins.int
+    IS_REMINDER_FIELD_NUMBER: _builtins.int
+    REPLACES_SCHEDULED_ID_FIELD_NUMBER: _builtins.int
+    send_unix_ms: _builtins.int
+    """in the future, and within a year"""
+    is_reminder: _builtins.bool
+    """it goes to the caller's own direct channel, and `message` has no channel_id"""
+    replaces_scheduled_id: _builtins.str
+    """One of the caller's, which is cancelled in the same step. `message` may take over its files."""
+    @_builtins.property
+    def message(self) -> Global___SendMessageRequest:
+        """Required: a MESSAGE. If its client_message_id is repeated, the first result is returned, also after sending."""
+
+    def __init__(
+        self,
+        *,
+        message: Global___SendMessageRequest | None = ...,
+        send_unix_ms: _builtins.int = ...,
+        is_reminder: _builtins.bool = ...,
+        replaces_scheduled_id: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["message", b"message"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["is_reminder", b"is_reminder", "message", b"message", "replaces_scheduled_id", b"replaces_scheduled_id", "send_unix_ms", b"send_unix_ms"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ScheduleMessageRequest: _TypeAlias = ScheduleMessageRequest  # noqa: Y015
+
+@_typing.final
+class ScheduleMessageResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    SCHEDULED_FIELD_NUMBER: _builtins.int
+    @_builtins.property
+    def scheduled(self) -> Global___Scheduled: ...
+    def __init__(
+        self,
+        *,
+        scheduled: Global___Scheduled | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["scheduled", b"scheduled"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["scheduled", b"scheduled"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ScheduleMessageResponse: _TypeAlias = ScheduleMessageResponse  # noqa: Y015
+
+@_typing.final
+class ListScheduledRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    AFTER_SCHEDULED_ID_FIELD_NUMBER: _builtins.int
+    LIMIT_FIELD_NUMBER: _builtins.int
+    WITH_FILES_FIELD_NUMBER: _builtins.int
+    after_scheduled_id: _builtins.str
+    limit: _builtins.int
+    """0 means 100; at most 1000"""
+    with_files: _builtins.bool
+    def __init__(
+        self,
+        *,
+        after_scheduled_id: _builtins.str = ...,
+        limit: _builtins.int = ...,
+        with_files: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_scheduled_id", b"after_scheduled_id", "limit", b"limit", "with_files", b"with_files"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListScheduledRequest: _TypeAlias = ListScheduledRequest  # noqa: Y015
+
+@_typing.final
+class ListScheduledResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    SCHEDULED_FIELD_NUMBER: _builtins.int
+    HAS_MORE_FIELD_NUMBER: _builtins.int
+    FILES_FIELD_NUMBER: _builtins.int
+    has_more: _builtins.bool
+    @_builtins.property
+    def scheduled(self) -> _containers.RepeatedCompositeFieldContainer[Global___Scheduled]:
+        """by id"""
+
+    @_builtins.property
+    def files(self) -> _containers.RepeatedCompositeFieldContainer[Global___File]:
+        """with with_files: those that these messages name"""
+
+    def __init__(
+        self,
+        *,
+        scheduled: _abc.Iterable[Global___Scheduled] | None = ...,
+        has_more: _builtins.bool = ...,
+        files: _abc.Iterable[Global___File] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["files", b"files", "has_more", b"has_more", "scheduled", b"scheduled"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListScheduledResponse: _TypeAlias = ListScheduledResponse  # noqa: Y015
+
+@_typing.final
+class CancelScheduledRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    SCHEDULED_ID_FIELD_NUMBER: _builtins.int
+    scheduled_id: _builtins.str
+    def __init__(
+        self,
+        *,
+        scheduled_id: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["scheduled_id", b"scheduled_id"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___CancelScheduledRequest: _TypeAlias = CancelScheduledRequest  # noqa: Y015
+
+@_typing.final
+class CancelScheduledResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    def __init__(
+        self,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___CancelScheduledResponse: _TypeAlias = CancelScheduledResponse  # noqa: Y015
+
+@_typing.final
+class Emoji(_message.Message):
+    """A custom emoji. Texts and reactions have it as ":name:"."""
+
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    URL_FIELD_NUMBER: _builtins.int
+    ALIAS_OF_FIELD_NUMBER: _builtins.int
+    CREATOR_ID_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    url: _builtins.str
+    """A path that changes with the image. It is served as avatars are, so a GET needs the Authorization header."""
+    alias_of: _builtins.str
+    """not empty: it has that emoji's image"""
+    creator_id: _builtins.str
+    """empty for a guest"""
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        url: _builtins.str = ...,
+        alias_of: _builtins.str = ...,
+        creator_id: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["alias_of", b"alias_of", "creator_id", b"creator_id", "name", b"name", "url", b"url"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___Emoji: _TypeAlias = Emoji  # noqa: Y015
+
+@_typing.final
+class SetEmojiRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    IMAGE_FIELD_NUMBER: _builtins.int
+    ALIAS_OF_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    """1 to 62 of a-z, 0-9, "_", "+" and "-"; neither a standard name nor taken"""
+    image: _builtins.bytes
+    """PNG, GIF, JPEG or WebP of up to 256 KiB and 512 by 512 pixels"""
+    alias_of: _builtins.str
+    """instead of an image: the name of another emoji"""
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+        image: _builtins.bytes = ...,
+        alias_of: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["alias_of", b"alias_of", "image", b"image", "name", b"name"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___SetEmojiRequest: _TypeAlias = SetEmojiRequest  # noqa: Y015
+
+@_typing.final
+class SetEmojiResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    EMOJI_FIELD_NUMBER: _builtins.int
+    @_builtins.property
+    def emoji(self) -> Global___Emoji: ...
+    def __init__(
+        self,
+        *,
+        emoji: Global___Emoji | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["emoji", b"emoji"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["emoji", b"emoji"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___SetEmojiResponse: _TypeAlias = SetEmojiResponse  # noqa: Y015
+
+@_typing.final
+class DeleteEmojiRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___DeleteEmojiRequest: _TypeAlias = DeleteEmojiRequest  # noqa: Y015
+
+@_typing.final
+class DeleteEmojiResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    def __init__(
+        self,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___DeleteEmojiResponse: _TypeAlias = DeleteEmojiResponse  # noqa: Y015
+
+@_typing.final
+class ListEmojiRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    AFTER_NAME_FIELD_NUMBER: _builtins.int
+    LIMIT_FIELD_NUMBER: _builtins.int
+    NAMES_FIELD_NUMBER: _builtins.int
+    QUERY_FIELD_NUMBER: _builtins.int
+    after_name: _builtins.str
+    limit: _builtins.int
+    """0 means 100; at most 1000"""
+    query: _builtins.str
+    """not empty: only names that contain it"""
+    @_builtins.property
+    def names(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """not empty: only these, of at most 100"""
+
+    def __init__(
+        self,
+        *,
+        after_name: _builtins.str = ...,
+        limit: _builtins.int = ...,
+        names: _abc.Iterable[_builtins.str] | None = ...,
+        query: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_name", b"after_name", "limit", b"limit", "names", b"names", "query", b"query"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListEmojiRequest: _TypeAlias = ListEmojiRequest  # noqa: Y015
+
+@_typing.final
+class ListEmojiResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    EMOJI_FIELD_NUMBER: _builtins.int
+    HAS_MORE_FIELD_NUMBER: _builtins.int
+    has_more: _builtins.bool
+    @_builtins.property
+    def emoji(self) -> _containers.RepeatedCompositeFieldContainer[Global___Emoji]: ...
+    def __init__(
+        self,
+        *,
+        emoji: _abc.Iterable[Global___Emoji] | None = ...,
+        has_more: _builtins.bool = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["emoji", b"emoji", "has_more", b"has_more"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___ListEmojiResponse: _TypeAlias = ListEmojiResponse  # noqa: Y015
+
+@_typing.final
+class GetEmojiRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: _builtins.int
+    name: _builtins.str
+    def __init__(
+        self,
+        *,
+        name: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___GetEmojiRequest: _TypeAlias = GetEmojiRequest  # noqa: Y015
+
+@_typing.final
+class GetEmojiResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    IMAGE_FIELD_NUMBER: _builtins.int
+    CONTENT_TYPE_FIELD_NUMBER: _builtins.int
+    URL_FIELD_NUMBER: _builtins.int
+    image: _builtins.bytes
+    content_type: _builtins.str
+    url: _builtins.str
+    def __init__(
+        self,
+        *,
+        image: _builtins.bytes = ...,
+        content_type: _builtins.str = ...,
+        url: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["content_type", b"content_type", "image", b"image", "url", b"url"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___GetEmojiResponse: _TypeAlias = GetEmojiResponse  # noqa: Y015

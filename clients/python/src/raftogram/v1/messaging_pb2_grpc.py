@@ -296,6 +296,41 @@ class MessengerStub(object):
                 request_serializer=raftogram_dot_v1_dot_messaging__pb2.GetInteractionRequest.SerializeToString,
                 response_deserializer=raftogram_dot_v1_dot_messaging__pb2.GetInteractionResponse.FromString,
                 )
+        self.ScheduleMessage = channel.unary_unary(
+                '/raftogram.v1.Messenger/ScheduleMessage',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.ScheduleMessageRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.ScheduleMessageResponse.FromString,
+                )
+        self.ListScheduled = channel.unary_unary(
+                '/raftogram.v1.Messenger/ListScheduled',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.ListScheduledRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.ListScheduledResponse.FromString,
+                )
+        self.CancelScheduled = channel.unary_unary(
+                '/raftogram.v1.Messenger/CancelScheduled',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.CancelScheduledRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.CancelScheduledResponse.FromString,
+                )
+        self.SetEmoji = channel.unary_unary(
+                '/raftogram.v1.Messenger/SetEmoji',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.SetEmojiRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.SetEmojiResponse.FromString,
+                )
+        self.DeleteEmoji = channel.unary_unary(
+                '/raftogram.v1.Messenger/DeleteEmoji',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.DeleteEmojiRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.DeleteEmojiResponse.FromString,
+                )
+        self.ListEmoji = channel.unary_unary(
+                '/raftogram.v1.Messenger/ListEmoji',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.ListEmojiRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.ListEmojiResponse.FromString,
+                )
+        self.GetEmoji = channel.unary_unary(
+                '/raftogram.v1.Messenger/GetEmoji',
+                request_serializer=raftogram_dot_v1_dot_messaging__pb2.GetEmojiRequest.SerializeToString,
+                response_deserializer=raftogram_dot_v1_dot_messaging__pb2.GetEmojiResponse.FromString,
+                )
 
 
 class MessengerServicer(object):
@@ -716,6 +751,55 @@ class MessengerServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ScheduleMessage(self, request, context):
+        """Stores a message or a reminder, which the cluster sends once, at its time. An account may have 100.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ListScheduled(self, request, context):
+        """Lists the caller's scheduled messages and reminders, also those that have failed.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def CancelScheduled(self, request, context):
+        """Removes one of the caller's scheduled messages. Fails with NOT_FOUND once it is sent.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def SetEmoji(self, request, context):
+        """Adds a custom emoji, or another name for one. Guests cannot.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def DeleteEmoji(self, request, context):
+        """Deletes a custom emoji and its aliases. Only its creator or an admin can.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ListEmoji(self, request, context):
+        """Lists the custom emoji by name.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def GetEmoji(self, request, context):
+        """Returns a custom emoji's image. Over HTTP, a GET of the emoji's url returns the image itself.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_MessengerServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -988,6 +1072,41 @@ def add_MessengerServicer_to_server(servicer, server):
                     servicer.GetInteraction,
                     request_deserializer=raftogram_dot_v1_dot_messaging__pb2.GetInteractionRequest.FromString,
                     response_serializer=raftogram_dot_v1_dot_messaging__pb2.GetInteractionResponse.SerializeToString,
+            ),
+            'ScheduleMessage': grpc.unary_unary_rpc_method_handler(
+                    servicer.ScheduleMessage,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.ScheduleMessageRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.ScheduleMessageResponse.SerializeToString,
+            ),
+            'ListScheduled': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListScheduled,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.ListScheduledRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.ListScheduledResponse.SerializeToString,
+            ),
+            'CancelScheduled': grpc.unary_unary_rpc_method_handler(
+                    servicer.CancelScheduled,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.CancelScheduledRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.CancelScheduledResponse.SerializeToString,
+            ),
+            'SetEmoji': grpc.unary_unary_rpc_method_handler(
+                    servicer.SetEmoji,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.SetEmojiRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.SetEmojiResponse.SerializeToString,
+            ),
+            'DeleteEmoji': grpc.unary_unary_rpc_method_handler(
+                    servicer.DeleteEmoji,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.DeleteEmojiRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.DeleteEmojiResponse.SerializeToString,
+            ),
+            'ListEmoji': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListEmoji,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.ListEmojiRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.ListEmojiResponse.SerializeToString,
+            ),
+            'GetEmoji': grpc.unary_unary_rpc_method_handler(
+                    servicer.GetEmoji,
+                    request_deserializer=raftogram_dot_v1_dot_messaging__pb2.GetEmojiRequest.FromString,
+                    response_serializer=raftogram_dot_v1_dot_messaging__pb2.GetEmojiResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -1926,5 +2045,124 @@ class Messenger(object):
         return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/GetInteraction',
             raftogram_dot_v1_dot_messaging__pb2.GetInteractionRequest.SerializeToString,
             raftogram_dot_v1_dot_messaging__pb2.GetInteractionResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ScheduleMessage(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/ScheduleMessage',
+            raftogram_dot_v1_dot_messaging__pb2.ScheduleMessageRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.ScheduleMessageResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListScheduled(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/ListScheduled',
+            raftogram_dot_v1_dot_messaging__pb2.ListScheduledRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.ListScheduledResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def CancelScheduled(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/CancelScheduled',
+            raftogram_dot_v1_dot_messaging__pb2.CancelScheduledRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.CancelScheduledResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def SetEmoji(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/SetEmoji',
+            raftogram_dot_v1_dot_messaging__pb2.SetEmojiRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.SetEmojiResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def DeleteEmoji(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/DeleteEmoji',
+            raftogram_dot_v1_dot_messaging__pb2.DeleteEmojiRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.DeleteEmojiResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListEmoji(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/ListEmoji',
+            raftogram_dot_v1_dot_messaging__pb2.ListEmojiRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.ListEmojiResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def GetEmoji(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/raftogram.v1.Messenger/GetEmoji',
+            raftogram_dot_v1_dot_messaging__pb2.GetEmojiRequest.SerializeToString,
+            raftogram_dot_v1_dot_messaging__pb2.GetEmojiResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

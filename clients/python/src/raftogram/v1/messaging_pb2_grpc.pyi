@@ -199,6 +199,20 @@ class MessengerStub:
     """
     GetInteraction: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.GetInteractionRequest, _messaging_pb2.GetInteractionResponse]
     """Says whether the bot has acknowledged one of the caller's commands or presses."""
+    ScheduleMessage: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.ScheduleMessageRequest, _messaging_pb2.ScheduleMessageResponse]
+    """Stores a message or a reminder, which the cluster sends once, at its time. An account may have 100."""
+    ListScheduled: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.ListScheduledRequest, _messaging_pb2.ListScheduledResponse]
+    """Lists the caller's scheduled messages and reminders, also those that have failed."""
+    CancelScheduled: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.CancelScheduledRequest, _messaging_pb2.CancelScheduledResponse]
+    """Removes one of the caller's scheduled messages. Fails with NOT_FOUND once it is sent."""
+    SetEmoji: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.SetEmojiRequest, _messaging_pb2.SetEmojiResponse]
+    """Adds a custom emoji, or another name for one. Guests cannot."""
+    DeleteEmoji: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.DeleteEmojiRequest, _messaging_pb2.DeleteEmojiResponse]
+    """Deletes a custom emoji and its aliases. Only its creator or an admin can."""
+    ListEmoji: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.ListEmojiRequest, _messaging_pb2.ListEmojiResponse]
+    """Lists the custom emoji by name."""
+    GetEmoji: _grpc.UnaryUnaryMultiCallable[_messaging_pb2.GetEmojiRequest, _messaging_pb2.GetEmojiResponse]
+    """Returns a custom emoji's image. Over HTTP, a GET of the emoji's url returns the image itself."""
 
 @_typing.type_check_only
 class MessengerAsyncStub(MessengerStub):
@@ -369,6 +383,20 @@ class MessengerAsyncStub(MessengerStub):
     """
     GetInteraction: _aio.UnaryUnaryMultiCallable[_messaging_pb2.GetInteractionRequest, _messaging_pb2.GetInteractionResponse]  # type: ignore[assignment]
     """Says whether the bot has acknowledged one of the caller's commands or presses."""
+    ScheduleMessage: _aio.UnaryUnaryMultiCallable[_messaging_pb2.ScheduleMessageRequest, _messaging_pb2.ScheduleMessageResponse]  # type: ignore[assignment]
+    """Stores a message or a reminder, which the cluster sends once, at its time. An account may have 100."""
+    ListScheduled: _aio.UnaryUnaryMultiCallable[_messaging_pb2.ListScheduledRequest, _messaging_pb2.ListScheduledResponse]  # type: ignore[assignment]
+    """Lists the caller's scheduled messages and reminders, also those that have failed."""
+    CancelScheduled: _aio.UnaryUnaryMultiCallable[_messaging_pb2.CancelScheduledRequest, _messaging_pb2.CancelScheduledResponse]  # type: ignore[assignment]
+    """Removes one of the caller's scheduled messages. Fails with NOT_FOUND once it is sent."""
+    SetEmoji: _aio.UnaryUnaryMultiCallable[_messaging_pb2.SetEmojiRequest, _messaging_pb2.SetEmojiResponse]  # type: ignore[assignment]
+    """Adds a custom emoji, or another name for one. Guests cannot."""
+    DeleteEmoji: _aio.UnaryUnaryMultiCallable[_messaging_pb2.DeleteEmojiRequest, _messaging_pb2.DeleteEmojiResponse]  # type: ignore[assignment]
+    """Deletes a custom emoji and its aliases. Only its creator or an admin can."""
+    ListEmoji: _aio.UnaryUnaryMultiCallable[_messaging_pb2.ListEmojiRequest, _messaging_pb2.ListEmojiResponse]  # type: ignore[assignment]
+    """Lists the custom emoji by name."""
+    GetEmoji: _aio.UnaryUnaryMultiCallable[_messaging_pb2.GetEmojiRequest, _messaging_pb2.GetEmojiResponse]  # type: ignore[assignment]
+    """Returns a custom emoji's image. Over HTTP, a GET of the emoji's url returns the image itself."""
 
 class MessengerServicer(metaclass=_abc_1.ABCMeta):
     """Clients repeat a write that is marked IDEMPOTENT when its outcome is unknown. So a write has that option only if a
@@ -860,5 +888,61 @@ class MessengerServicer(metaclass=_abc_1.ABCMeta):
         context: _ServicerContext,
     ) -> _typing.Union[_messaging_pb2.GetInteractionResponse, _abc.Awaitable[_messaging_pb2.GetInteractionResponse]]:
         """Says whether the bot has acknowledged one of the caller's commands or presses."""
+
+    @_abc_1.abstractmethod
+    def ScheduleMessage(
+        self,
+        request: _messaging_pb2.ScheduleMessageRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.ScheduleMessageResponse, _abc.Awaitable[_messaging_pb2.ScheduleMessageResponse]]:
+        """Stores a message or a reminder, which the cluster sends once, at its time. An account may have 100."""
+
+    @_abc_1.abstractmethod
+    def ListScheduled(
+        self,
+        request: _messaging_pb2.ListScheduledRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.ListScheduledResponse, _abc.Awaitable[_messaging_pb2.ListScheduledResponse]]:
+        """Lists the caller's scheduled messages and reminders, also those that have failed."""
+
+    @_abc_1.abstractmethod
+    def CancelScheduled(
+        self,
+        request: _messaging_pb2.CancelScheduledRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.CancelScheduledResponse, _abc.Awaitable[_messaging_pb2.CancelScheduledResponse]]:
+        """Removes one of the caller's scheduled messages. Fails with NOT_FOUND once it is sent."""
+
+    @_abc_1.abstractmethod
+    def SetEmoji(
+        self,
+        request: _messaging_pb2.SetEmojiRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.SetEmojiResponse, _abc.Awaitable[_messaging_pb2.SetEmojiResponse]]:
+        """Adds a custom emoji, or another name for one. Guests cannot."""
+
+    @_abc_1.abstractmethod
+    def DeleteEmoji(
+        self,
+        request: _messaging_pb2.DeleteEmojiRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.DeleteEmojiResponse, _abc.Awaitable[_messaging_pb2.DeleteEmojiResponse]]:
+        """Deletes a custom emoji and its aliases. Only its creator or an admin can."""
+
+    @_abc_1.abstractmethod
+    def ListEmoji(
+        self,
+        request: _messaging_pb2.ListEmojiRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.ListEmojiResponse, _abc.Awaitable[_messaging_pb2.ListEmojiResponse]]:
+        """Lists the custom emoji by name."""
+
+    @_abc_1.abstractmethod
+    def GetEmoji(
+        self,
+        request: _messaging_pb2.GetEmojiRequest,
+        context: _ServicerContext,
+    ) -> _typing.Union[_messaging_pb2.GetEmojiResponse, _abc.Awaitable[_messaging_pb2.GetEmojiResponse]]:
+        """Returns a custom emoji's image. Over HTTP, a GET of the emoji's url returns the image itself."""
 
 def add_MessengerServicer_to_server(servicer: MessengerServicer, server: _typing.Union[_grpc.Server, _aio.Server]) -> None: ...

@@ -1,0 +1,44 @@
+// A person's local time on their card. One's own card offers to save this device's time zone.
+import { directory } from './directory.js';
+import { whenConnected } from '../lib/connection.js';
+import { make, setText } from '../lib/dom.js';
+import { explain } from '../lib/errors.js';
+import { CALL_OPTIONS, button } from '../lib/forms.js';
+import { actions } from '../store/actions.js';
+
+/** @type {(timeZone: string, now: Date) => string} Names the day if it is not the reader's. Empty for an unknown zone. */
+export function localTimeText(timeZone, now) {
+  try {
+    const weekday = now.toLocaleDateString([], { timeZone }) === now.toLocaleDateString() ? undefined : 'long';
+    return `Local time: ${now.toLocaleString([], { timeZone, weekday, hour: 'numeric', minute: '2-digit' })}`;
+  } catch {
+    return '';
+  }
+}
+
+/** @type {(userId: string, isMe: boolean) => {element: HTMLElement, render: () => void}} */
+export function localTime(userId, isMe) {
+  const { client } = directory;
+  const own = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  /** @type {string | undefined} */
+  let zone;
+  const time = make('p', { class: 'person-note', id: 'person-time' });
+  const problem = make('p', { class: 'person-note', role: 'alert' });
+  const offer = button(`Show others my local time, in ${own.replaceAll('_', ' ')}`, async () => {
+    const before = { isMailOff: false, hours: [], timeZone: zone }; // only what differs is changed
+    await actions.append('notifications', { before, after: { ...before, timeZone: own } })
+      .then(() => { zone = own; }, (error) => setText(problem, explain(error)));
+    render();
+  }, 'text-button');
+  const render = () => {
+    setText(time, zone ? localTimeText(zone, new Date()) : '');
+    offer.hidden = !isMe || zone !== '';
+  };
+  if (client?.hello?.hasAccounts) {
+    whenConnected(null, () => client.call('GetUsers', { userIds: [userId], withTimeZones: true }, CALL_OPTIONS)).then(({ users: [user] }) => {
+      zone = user && (user.timeZone ?? '');
+      render();
+    }, () => {}); // a node before 0.3.0 refuses the field
+  }
+  return { element: make('div', {}, time, offer, problem), render };
+}
