@@ -55,7 +55,7 @@ static int read_file(struct check *check, struct bytes key, struct bytes value)
         RECORD_DECODE(file_record, value, &record) != 0) {
         return 0;
     }
-    if (record.state != FILE_UNATTACHED && record.state != FILE_ATTACHED) {
+    if (record.state < FILE_UNATTACHED) {
         return 0;
     }
     const struct message_file file = file_describe(parts.id.data, &record);

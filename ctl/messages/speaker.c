@@ -129,7 +129,11 @@ void speaker_describe(const Raftogram__V1__StoredMessage *message, const char *e
         append_label(out, "edited by", editor_id);
     }
     if (message->sender_case == RAFTOGRAM__V1__STORED_MESSAGE__SENDER_SENDER_ID) {
-        append_label(out, "sent by", message->sender_id);
+        if (strcmp(message->sender_id, author) == 0) {
+            buf_append_text(out, "[reminder] ");
+        } else {
+            append_label(out, "sent by", message->sender_id);
+        }
     }
     if (message->kind == RAFTOGRAM__V1__MESSAGE_KIND__EDIT) {
         buf_printf(out, "[edit of %" PRIu64 "] ", message->target_sequence);

@@ -167,7 +167,7 @@ static void report_if_absent(const struct fetch *fetch, const uint8_t *id, struc
 {
     struct file file;
     if (RECORD_DECODE(file_record, value, &file) != 0 || file.is_in_bucket == 0 ||
-        (file.state != FILE_UNATTACHED && file.state != FILE_ATTACHED)) {
+        file.state < FILE_UNATTACHED) {
         return;
     }
     if (fetch->object_count == 0 || bsearch(id, fetch->objects, fetch->object_count,

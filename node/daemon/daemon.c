@@ -26,6 +26,7 @@
 #include "services/notifications/notifications.h"
 #include "services/presence/presence.h"
 #include "services/previews/previews.h"
+#include "services/scheduled/scheduled.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -325,6 +326,12 @@ static int create_dispatch(struct daemon *daemon)
         .context = daemon,
     };
     int rc = dispatch_create(&options, &daemon->dispatch);
+    const struct job_settings settings = {
+        .max_clock_offset_ms = (int64_t)(config->raft.max_clock_offset_ns / NS_PER_MS),
+        .find_claims = scheduled_find_claims,
+        .context = daemon->dispatch,
+    };
+    job_runner_configure(daemon->job_runner, settings);
     if (rc == 0) {
         dispatch_add_metrics(daemon->dispatch, provider_metrics(daemon->provider));
     }

@@ -1,6 +1,9 @@
 /* Fields of requests, found through their descriptors. */
 #include "dispatch/fields.h"
 
+#include "base/unconst.h"
+#include "raftogram/v1/messaging.pb-c.h"
+
 #include <stdint.h>
 
 static const char *const person_fields[] = {"author_id", "reader_id", "user_id"};
@@ -25,6 +28,16 @@ char **fields_find_person(const ProtobufCMessage *message)
         }
     }
     return NULL;
+}
+
+ProtobufCMessage *fields_unwrap(const ProtobufCMessage *request)
+{
+    /* Every call passes here, so this spares them a search by name. */
+    if (request->descriptor != &raftogram__v1__schedule_message_request__descriptor) {
+        return unconst(request);
+    }
+    const Raftogram__V1__ScheduleMessageRequest *wrapper = (const void *)request;
+    return wrapper->message != NULL ? &wrapper->message->base : unconst(request);
 }
 
 struct field_items fields_items_of(const ProtobufCMessage *request)

@@ -11,6 +11,10 @@ char **fields_find_text(const ProtobufCMessage *message, const char *name);
 /* Returns the text that says whose act the message is: author_id, reader_id or user_id; or NULL. */
 char **fields_find_person(const ProtobufCMessage *message);
 
+/* Returns the `message` that a request wraps, which has its channel and author; else the request.
+ */
+ProtobufCMessage *fields_unwrap(const ProtobufCMessage *request);
+
 /* The `messages` of a batch. */
 struct field_items {
     ProtobufCMessage *const *list; /* NULL: the request is no batch */

@@ -35,7 +35,7 @@ void work_keep(struct work *work, void *kept, void (*destroy)(void *kept))
 /* Returns the request, or the message of its batch that was refused. */
 static const ProtobufCMessage *refused_message(const struct work *work, struct bytes *channel_id)
 {
-    const ProtobufCMessage *message = work->call->request;
+    const ProtobufCMessage *message = fields_unwrap(work->call->request);
     struct field_items items = fields_items_of(message);
     message = work->item < items.count ? items.list[work->item] : message;
     char **id = fields_find_text(message, "channel_id");

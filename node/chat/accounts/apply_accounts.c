@@ -15,6 +15,7 @@
 #include "chat/guests/apply_invites.h"
 #include "chat/mail/apply_mail.h"
 #include "chat/mail/mail.h"
+#include "chat/scheduled/apply_list.h"
 #include "chat/second_factor/apply_second_factor.h"
 
 #include <string.h>
@@ -763,6 +764,7 @@ static enum command_outcome set_disabled(struct step *step, bool is_disabled)
         update_account(step, &after);
         if (is_disabled) {
             addresses_end_invites(&step->records, &after);
+            scheduled_note_disabling(&step->records, subject);
         }
     }
     standing.is_disabled = is_disabled;

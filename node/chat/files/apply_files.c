@@ -355,7 +355,7 @@ static enum command_outcome continue_upload(struct record_access *records,
     if (!get_file(records, id, &before) || !is_upload_of(&before, command)) {
         return COMMAND_UPLOAD_LOST;
     }
-    if (change->operation == FILE_ABORT && before.state != FILE_ATTACHED) {
+    if (change->operation == FILE_ABORT && before.state < FILE_ATTACHED) {
         (void)discard(records, id, &before, FILE_SWEPT_CHUNKS_MAX);
         return COMMAND_OK;
     }
@@ -511,7 +511,7 @@ void records_discard_upload_of(struct record_access *records, const uint8_t *id,
                                const uint8_t owner[ACCOUNT_KEY_BYTES])
 {
     struct file file;
-    if (get_file(records, id, &file) && file.state != FILE_ATTACHED && is_owner(&file, owner)) {
+    if (get_file(records, id, &file) && file.state < FILE_ATTACHED && is_owner(&file, owner)) {
         (void)discard(records, id, &file, 0);
     }
 }
@@ -589,6 +589,41 @@ bool records_attach_for_author(struct record_access *records, const struct overl
     }
     records_fail(records, buf_failed(list) ? ERR_NOMEM : 0);
     return true;
+}
+
+bool records_hold_files(struct record_access *records, struct bytes ids,
+                        const struct overlay_channel *channel,
+                        const uint8_t sender[ACCOUNT_KEY_BYTES], uint64_t scheduled_id)
+{
+    for (size_t at = 0; at < ids.size; at += FILE_ID_BYTES) {
+        const uint8_t *id = (const uint8_t *)ids.data + at;
+        struct file before;
+        if (!get_unattached(records, id, channel, sender, &before)) {
+            return false;
+        }
+        struct file after = before;
+        after.state = FILE_HELD;
+        after.channel_id = (struct bytes){0};
+        after.life = 0;
+        after.sequence = scheduled_id;
+        put_file(records, id, &before, &after);
+    }
+    return true;
+}
+
+void records_release_files(struct record_access *records, struct bytes ids, uint64_t scheduled_id)
+{
+    for (size_t at = 0; at < ids.size; at += FILE_ID_BYTES) {
+        const uint8_t *id = (const uint8_t *)ids.data + at;
+        struct file before;
+        if (get_file(records, id, &before) && before.state == FILE_HELD &&
+            before.sequence == scheduled_id) {
+            struct file after = before;
+            after.state = FILE_UNATTACHED;
+            after.changed_ms = records->now_ms;
+            put_file(records, id, &before, &after);
+        }
+    }
 }
 
 int apply_discard_files(struct chat *chat, struct bytes list)

@@ -10,6 +10,12 @@ int apply_file(struct chat *chat, const struct command *command, struct command_
 int apply_attach_files(struct chat *chat, const struct overlay_channel *channel,
                        const uint8_t sender[ACCOUNT_KEY_BYTES], const struct command *message,
                        struct buf *list, enum command_outcome *outcome);
+/* Keeps them for a scheduled message. False: one could not be attached in the pinned channel. */
+bool records_hold_files(struct record_access *records, struct bytes ids,
+                        const struct overlay_channel *channel,
+                        const uint8_t sender[ACCOUNT_KEY_BYTES], uint64_t scheduled_id);
+/* Makes them unbound uploads of this moment. */
+void records_release_files(struct record_access *records, struct bytes ids, uint64_t scheduled_id);
 /* For the list of a message that is deleted. */
 int apply_discard_files(struct chat *chat, struct bytes list);
 

@@ -26,7 +26,8 @@ bool file_is_obsolete(const struct file *file, struct file_home home, uint64_t n
     if (file->state == FILE_ATTACHED) {
         return file->sequence < home.first_sequence;
     }
-    return age_ms >= (file->state == FILE_UPLOADING ? FILE_SILENT_MS : FILE_UNATTACHED_MS);
+    return file->state != FILE_HELD &&
+           age_ms >= (file->state == FILE_UPLOADING ? FILE_SILENT_MS : FILE_UNATTACHED_MS);
 }
 
 /* ---- commands ---- */

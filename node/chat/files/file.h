@@ -28,8 +28,10 @@ enum file_state {
     FILE_UPLOADING = 2,
     FILE_UNATTACHED = 3,
     FILE_ATTACHED = 4,
+    /* By the scheduled message whose id is its `sequence`. It has no channel, and no expiry. */
+    FILE_HELD = 5,
 };
-#define FILE_STATES 4
+#define FILE_STATES 4 /* those in which a file can become obsolete */
 
 struct file {
     uint64_t state;

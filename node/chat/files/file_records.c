@@ -34,7 +34,9 @@ static bool is_file(const void *value)
     const struct file *file = value;
     const bool is_plain = file->tag.size == 0 && file->is_in_bucket == 0 && file->put_ms == 0;
     return (is_plain || file->tag.size == FILE_TAG_BYTES) && file->state >= FILE_DISCARDED &&
-           file->state <= FILE_ATTACHED && file->size_bytes <= FILE_BYTES_MAX &&
+           file->state <= FILE_HELD &&
+           (file->state != FILE_HELD || file->owner.size == ACCOUNT_KEY_BYTES) &&
+           file->size_bytes <= FILE_BYTES_MAX &&
            (file->state < FILE_UNATTACHED || file->sha256.size == FILE_HASH_BYTES);
 }
 

@@ -409,6 +409,30 @@ void apply_drop_changes(struct chat *chat)
     }
 }
 
+const struct list *apply_savepoint(const struct chat *chat)
+{
+    return chat->applier.changes.prev;
+}
+
+int apply_roll_back(struct chat *chat, const struct list *savepoint, size_t *count)
+{
+    struct applier *applier = &chat->applier;
+    for (*count = 0; applier->changes.prev != savepoint; ++*count) {
+        struct list *last = applier->changes.prev;
+        list_remove(last);
+        overlay_drop_change(LIST_ENTRY(last, struct overlay_change, link));
+    }
+    record_index_finish(&applier->latest_records);
+    LIST_FOR_EACH (link, &applier->changes) {
+        const int rc = record_index_put(&applier->latest_records,
+                                        LIST_ENTRY(link, struct overlay_change, link)->value);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    return 0;
+}
+
 /* ---- read marks ---- */
 
 int apply_mark_read(struct chat *chat, const struct command *command, struct command_result *out)

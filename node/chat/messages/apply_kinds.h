@@ -25,6 +25,10 @@ int apply_prepare_erasure(struct chat *chat, struct overlay_channel *channel,
 /* Makes the prepared changes; cannot fail. The command's messages are stored. */
 void apply_settle_changes(struct chat *chat);
 void apply_drop_changes(struct chat *chat);
+/* The second drops the changes of records that were prepared since the first, and counts them.
+ * Errors: ERR_NOMEM. */
+const struct list *apply_savepoint(const struct chat *chat);
+int apply_roll_back(struct chat *chat, const struct list *savepoint, size_t *count);
 
 /* Notes that the channel's life is over, and its records are left over. Errors: ERR_NOMEM. */
 int apply_note_end(struct chat *chat, const struct overlay_channel *channel);

@@ -30,6 +30,10 @@ static void hash_message(struct store_meta *working, uint64_t channel_number,
 /* Sets `out` to the command's sender_id if its author is another person's account. */
 static int find_sender(struct chat *chat, const struct command *command, struct bytes *out)
 {
+    if (command->kind == COMMAND_SEND_DUE) { /* the mark of scheduled/reminder.h */
+        *out = command->author_id;
+        return 0;
+    }
     if (command->sender_id.size == 0 || !account_is_other(command->author_id, command->sender_id)) {
         return 0;
     }

@@ -22,7 +22,8 @@ static void digest_client_id(const struct chat *chat, const struct command *comm
     }
 }
 
-/* Appends a message that has passed the checks of its kind. `target` may be NULL. */
+/* Appends a message that has passed the checks of its kind. `target` may be NULL. Without
+ * `client_id` it is a trial, which only prepares the records. */
 static int append_checked(struct chat *chat, struct overlay_channel *channel,
                           const uint8_t sender[ACCOUNT_KEY_BYTES], const struct command *command,
                           const struct message *target, const struct client_id_digest *client_id,
@@ -40,7 +41,7 @@ static int append_checked(struct chat *chat, struct overlay_channel *channel,
     if (rc == 0 && *outcome == COMMAND_OK && command->file_ids.size > 0) {
         rc = apply_attach_files(chat, channel, sender, command, &files, outcome);
     }
-    if (rc == 0 && *outcome == COMMAND_OK) {
+    if (rc == 0 && *outcome == COMMAND_OK && client_id != NULL) {
         rc = apply_append_message(chat, channel, command, buf_bytes(&files), client_id,
                                   apply_time_in(channel, command));
     }
@@ -167,6 +168,25 @@ int apply_send_message(struct chat *chat, const struct command *command, struct 
         command = &confined;
     }
     return apply_send_to(chat, channel, command, out);
+}
+
+int apply_try_message(struct chat *chat, const struct command *command,
+                      struct overlay_channel **out, enum command_outcome *outcome)
+{
+    struct channel_access access;
+    struct command_item item;
+    struct command tried = *command;
+    int rc = find_channel(chat, command->guard.subject, command, &access, NULL, outcome);
+    if (access.channel == NULL) {
+        return rc;
+    }
+    tried.client_message_id = tried.file_ids = (struct bytes){0};
+    confine(&tried, false, access.floor);
+    access.channel->pins++;
+    rc = store_message(chat, access.channel, command->guard.subject, &tried, NULL, &item, outcome);
+    access.channel->pins--;
+    *out = access.channel;
+    return rc;
 }
 
 /* ---- SEND_MESSAGES: the channels first, since all messages are stored or none ---- */

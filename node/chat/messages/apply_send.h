@@ -8,6 +8,10 @@ int apply_send_message(struct chat *chat, const struct command *command,
                        struct command_result *out);
 int apply_send_messages(struct chat *chat, const struct command *command,
                         struct command_result *out);
+/* Decides about a MESSAGE as apply_send_message() would, apart from its client id and files. It
+ * stores none, but prepares records that the caller must roll back. `*out` is not pinned. */
+int apply_try_message(struct chat *chat, const struct command *command,
+                      struct overlay_channel **out, enum command_outcome *outcome);
 /* As apply_send_message(), once the caller has decided that the sender may write to `channel`. */
 int apply_send_to(struct chat *chat, struct overlay_channel *channel, const struct command *command,
                   struct command_result *out);

@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/errors.h"
 #include "chat/chat_internal.h"
+#include "chat/scheduled/reminder.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -271,8 +272,9 @@ static int add_message(struct unread_block *block, const struct message *message
         return ERR_NOMEM;
     }
     const uint32_t none = may_be_imported(message) ? UNREAD_IMPORTED : UNREAD_NOT_COUNTED;
-    block->authors[at - block->begin] =
-        counts(message) ? unread_author_tag(message_author_id(message)) : none;
+    const struct bytes author_id =
+        message_is_reminder(message) ? bytes_of_text("") : message_author_id(message);
+    block->authors[at - block->begin] = counts(message) ? unread_author_tag(author_id) : none;
     if ((message->kind != MESSAGE_EDIT && message->kind != MESSAGE_DELETE) ||
         message->is_thread_only) {
         return 0;

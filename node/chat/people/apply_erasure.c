@@ -13,6 +13,7 @@
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_message.h"
 #include "chat/people/erasure.h"
+#include "chat/scheduled/apply_list.h"
 
 /* A step ends early once it has prepared so many records and erased rows. A single message may take
  * more, as its DELETE would. */
@@ -72,6 +73,7 @@ static enum command_outcome begin(struct step *step)
         guests_end(&step->records, change->user_id);
     }
     records_forget_preferences(&step->records, change->user_id);
+    scheduled_note_erasure(&step->records, change->user_id);
     set_erasing(step, true);
     step->erasure =
         (struct erasure){.round = step->records.index, .has_messages = change->has_messages};

@@ -6,6 +6,7 @@
 #include "chat/channels/conversation_queries.h"
 #include "chat/messages/history.h"
 #include "chat/messages/records.h"
+#include "chat/scheduled/reminder.h"
 
 #include <string.h>
 
@@ -59,7 +60,7 @@ static bool is_news(const struct message *message, struct bytes user_id)
 {
     return message->kind == MESSAGE_PLAIN && !message->is_deleted && !message->is_thread_only &&
            !message_is_imported(message) && !message_is_aside(message) &&
-           (user_id.size == 0 || message->is_from_hook ||
+           (user_id.size == 0 || message->is_from_hook || message_is_reminder(message) ||
             (!bytes_equal(message_author_id(message), user_id) &&
              !bytes_equal(message_sender_id(message), user_id)));
 }

@@ -160,7 +160,7 @@ static bool name_person(ProtobufCMessage *message, const struct principal *princ
 
 static bool name_persons(ProtobufCMessage *request, const struct principal *principal)
 {
-    bool is_named = name_person(request, principal);
+    bool is_named = name_person(fields_unwrap(request), principal);
     struct field_items items = fields_items_of(request);
     for (size_t i = 0; i < items.count && is_named; i++) {
         is_named = name_person(items.list[i], principal);
@@ -318,7 +318,7 @@ static bool decide_request(const struct question *question, const ProtobufCMessa
     }
     struct field_items items = fields_items_of(request);
     if (items.list == NULL) {
-        return decide_message(question, request, key);
+        return decide_message(question, fields_unwrap(request), key);
     }
     for (size_t i = 0; i < items.count; i++) {
         if (!decide_message(question, items.list[i], key)) {

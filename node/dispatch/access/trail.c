@@ -148,7 +148,7 @@ void trail_note_call(const struct work *work, const ProtobufCMessage *response)
         (call->is_continued && !begins_upload(call))) {
         return;
     }
-    struct bytes target = find_target(call->request);
+    struct bytes target = find_target(fields_unwrap(call->request));
     struct command command;
     struct field_items items = fields_items_of(call->request);
     for (size_t i = 0; i < items.count && !conversation_may_be_private(target); i++) {

@@ -40,6 +40,7 @@ struct slot {
 };
 
 struct job_runner {
+    struct job_settings settings;
     size_t slot_count;
     struct slot slots[JOBS_MAX];
     struct job_health healths[JOBS_MAX]; /* those of the slots first */
@@ -202,7 +203,8 @@ static void take_step(struct slot *slot, struct node *node, struct job_step *ste
     }
 }
 
-static void advance(struct slot *slot, struct node *node, struct chat *chat, uint64_t now_ns)
+static void advance(struct slot *slot, const struct job_settings *settings, struct node *node,
+                    struct chat *chat, uint64_t now_ns)
 {
     if (atomic_load(&slot->is_in_flight)) {
         await_command(slot, now_ns);
@@ -212,6 +214,7 @@ static void advance(struct slot *slot, struct node *node, struct chat *chat, uin
     node_get_status(node, &status);
     struct job_step step = {.chat = chat,
                             .node = &status,
+                            .settings = settings,
                             .state = slot->state,
                             .now_ns = now_ns,
                             .command = &slot->command};
@@ -247,7 +250,7 @@ uint64_t job_runner_step(struct job_runner *runner, struct node *node, struct ch
             continue;
         }
         if (now_ns >= slot->next_ns || has_request(slot)) {
-            advance(slot, node, chat, now_ns);
+            advance(slot, &runner->settings, node, chat, now_ns);
         }
         uint64_t due_ns = has_request(slot) ? now_ns : slot->next_ns;
         next_ns = due_ns < next_ns ? due_ns : next_ns;
@@ -367,6 +370,11 @@ int job_runner_create(const struct leader_job *const *const *features, struct jo
     }
     *out = runner;
     return 0;
+}
+
+void job_runner_configure(struct job_runner *runner, struct job_settings settings)
+{
+    runner->settings = settings;
 }
 
 void job_runner_destroy(struct job_runner *runner)

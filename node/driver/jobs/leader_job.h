@@ -10,10 +10,23 @@
 #include "driver/jobs/job_health.h"
 #include "driver/node.h"
 
+struct scheduled;
+struct scheduled_claims;
+
+/* What jobs need of the configuration, beside the node's status. */
+struct job_settings {
+    int64_t max_clock_offset_ms;
+    /* Says what the current roles grant the author of a message. Errors: ERR_NOMEM. */
+    int (*find_claims)(void *context, const struct scheduled *scheduled,
+                       struct scheduled_claims *out);
+    void *context;
+};
+
 struct job_step {
     /* In. */
     struct chat *chat;
     const struct node_status *node;
+    const struct job_settings *settings;
     void *state; /* zeroed at the start of each term; owns no memory */
     uint64_t now_ns;
     /* Out. */

@@ -187,7 +187,7 @@ static int check_reader(struct work *work, const struct file *file)
     if (file->state == FILE_ATTACHED) {
         rc = moved_find_listed(dispatch->chat, &lister, file->channel_id, &channel);
         work->is_privileged = rc == 0 && channel_is_private(&channel) && !channel.is_member;
-    } else if (file->state == FILE_UNATTACHED &&
+    } else if ((file->state == FILE_UNATTACHED || file->state == FILE_HELD) &&
                bytes_equal(file->owner, (struct bytes){sender.guard.subject, ACCOUNT_KEY_BYTES})) {
         rc = file_is_unbound(file) ? 0
                                    : chat_find_channel(dispatch->chat, file->channel_id, &channel);

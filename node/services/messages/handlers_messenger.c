@@ -10,6 +10,7 @@
 #include "services/guests/guests.h"
 #include "services/messages/deletions.h"
 #include "services/messages/extras.h"
+#include "services/messages/messages.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -109,9 +110,9 @@ static bool add_mentions(struct work *work, const Raftogram__V1__SendMessageRequ
     return true;
 }
 
-static bool send_message_prepare(struct work *work)
+bool messages_prepare_send(struct work *work, const Raftogram__V1__SendMessageRequest *request,
+                           bool (*prepare)(struct work *work, const struct command *message))
 {
-    const Raftogram__V1__SendMessageRequest *request = (const void *)work->call->request;
     struct command command = command_of_message(work, request);
     struct attention_mentions mentions = {0};
     struct file_ids ids;
@@ -127,11 +128,16 @@ static bool send_message_prepare(struct work *work)
     if (is_fine) {
         work->expected_rows = 1 + attention_expect_rows(work->dispatch->chat, &mentions) +
                               (uint32_t)deletions_count_edits(work, request);
-        is_fine = work_prepare_command(work, &command);
+        is_fine = prepare(work, &command);
     }
     buf_finish(&extras);
     buf_finish(&mentions.list);
     return is_fine;
+}
+
+static bool send_message_prepare(struct work *work)
+{
+    return messages_prepare_send(work, (const void *)work->call->request, work_prepare_command);
 }
 
 static void send_message_applied(struct work *work)

@@ -6,6 +6,15 @@
 
 extern const struct service messages_service;
 
+struct command;
+struct work;
+struct Raftogram__V1__SendMessageRequest;
+/* Checks a message as SendMessage does, and ends a prepare() with its SEND_MESSAGE, which has no
+ * claims yet. False: the call has been ended. */
+bool messages_prepare_send(struct work *work,
+                           const struct Raftogram__V1__SendMessageRequest *request,
+                           bool (*prepare)(struct work *work, const struct command *message));
+
 /* Frames of messages, many at a time, stored and acknowledged in order (Messenger.Publish).
  *
  * The owner calls all functions, one at a time, from any thread. A frame that cannot be stored ends

@@ -4,6 +4,7 @@
 #include "base/text_file.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/channels/conversation_queries.h"
+#include "chat/scheduled/reminder.h"
 #include "dispatch/handler.h"
 #include "fetch/fetch.h"
 #include "markup/plain.h"
@@ -144,6 +145,10 @@ bool notice_is_group(struct dispatch *dispatch, const struct channel_info *chann
 void notice_append_title(struct dispatch *dispatch, const struct channel_info *channel,
                          const struct message *message, enum inbox_reason reason, struct buf *out)
 {
+    if (message_is_reminder(message)) {
+        buf_append_text(out, "Reminder");
+        return;
+    }
     if (channel->is_direct) {
         const bool is_group = notice_is_group(dispatch, channel);
         append_author(dispatch, out, message);
@@ -212,7 +217,9 @@ void notice_append_coauthors(struct dispatch *dispatch, const struct content *co
     const struct bytes others[] = {message_sender_id(content->original),
                                    content_editor_id(content)};
     for (size_t i = 0; i < 2; i++) {
-        if (others[i].size > 0) {
+        if (i == 0 && message_is_reminder(content->original)) {
+            buf_append_text(out, " (reminder)");
+        } else if (others[i].size > 0) {
             buf_append_text(out, i == 0 ? " (sent by " : " (edited by ");
             append_person(dispatch, out, others[i]);
             buf_append_byte(out, ')');

@@ -1,6 +1,7 @@
 /* The person comes first and the organization last, because a phone shows about 40 characters. */
 #include "services/notifications/missed_subject.h"
 
+#include "chat/scheduled/reminder.h"
 #include "services/mail/mail.h"
 
 #define SITE_BYTES_MAX 80
@@ -34,6 +35,10 @@ static void append_most_important(struct dispatch *dispatch, const struct missed
     size_t count = 0;
     for (size_t i = 0; i < digest->count; i++) {
         count += digest->messages[i].rank == top->rank && is_same_author(&digest->messages[i], top);
+    }
+    if (message_is_reminder(top->content.original)) {
+        buf_append_text(out, count == 1 ? "You have a reminder" : "You have reminders");
+        return;
     }
     struct buf author = {0};
     struct buf channel = {0};

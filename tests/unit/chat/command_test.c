@@ -128,6 +128,8 @@ static struct command example(enum command_kind kind)
     case COMMAND_INTERACTION:
     case COMMAND_SLACK:
     case COMMAND_TICKET:
+    case COMMAND_SCHEDULED:
+    case COMMAND_SEND_DUE:
     case COMMAND_ACCOUNT_EXTENDED:
     case COMMAND_FINALIZE_UPGRADE:
     case COMMAND_FINALIZE_12:

@@ -1,0 +1,283 @@
+/* The subcommands schedule, remind and scheduled. */
+#include "accounts/accounts.h"
+#include "attention/thread.h"
+#include "base/clock.h"
+#include "base/duration.h"
+#include "base/hex.h"
+#include "base/random.h"
+#include "cli/action.h"
+#include "cli/complain.h"
+#include "cli/field.h"
+#include "cli/moment.h"
+#include "cli/output.h"
+#include "client/input.h"
+#include "files/attachments.h"
+#include "verbs.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define SERVICE "/raftogram.v1.Messenger/"
+#define ID_RANDOM_BYTES 16
+#define WHEN_HELP                                                                              \
+    "  WHEN        a duration from now (90m, 3d), or a time (2027-03-01T09:00+01:00) within\n" \
+    "              a year. Without an offset it is UTC.\n"                                     \
+    "  TEXT        the text; - reads it from stdin\n"                                          \
+    "  -id ID      the client message id (default: random); a repeat returns the first result\n"
+
+static const char *const headers[] = {"ID", "TIME", "CHANNEL", "FILES", "STATE", "MESSAGE"};
+#define COLUMNS (sizeof(headers) / sizeof(headers[0]))
+
+static void print(const struct arguments *arguments, struct table *table,
+                  Raftogram__V1__Scheduled *const *list, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        const Raftogram__V1__SendMessageRequest *message = list[i]->message;
+        char time[32];
+        if (arguments->is_json) {
+            output_json(&list[i]->base, NULL);
+        } else if (message != NULL) {
+            output_format_time((uint64_t)list[i]->send_unix_ms, time, sizeof(time));
+            table_add_text(table, list[i]->scheduled_id);
+            table_add_text(table, time);
+            table_add_text(table, list[i]->is_reminder ? "(reminder)" : message->channel_id);
+            table_add_number(table, message->n_file_ids);
+            table_add_text(table, list[i]->failure[0] != '\0' ? list[i]->failure : "waiting");
+            table_add(table, (struct bytes){message->payload.data, message->payload.len});
+        }
+    }
+    if (!arguments->is_json) {
+        table_print(table);
+    }
+}
+
+/* ---- schedule and remind ---- */
+
+static bool parse_time(const char *text, int64_t *out_unix_ms)
+{
+    uint64_t ahead_ns;
+    if (duration_parse(text, &ahead_ns) != 0) {
+        return moment_parse(text, out_unix_ms);
+    }
+    *out_unix_ms = clock_wall_ms(clock_system()) + (int64_t)(ahead_ns / NS_PER_MS);
+    return true;
+}
+
+static int submit(struct cluster *cluster, const struct arguments *arguments, const char *when,
+                  Raftogram__V1__SendMessageRequest message)
+{
+    Raftogram__V1__ScheduleMessageRequest request = RAFTOGRAM__V1__SCHEDULE_MESSAGE_REQUEST__INIT;
+    Raftogram__V1__ScheduleMessageResponse *response;
+    uint8_t random[ID_RANDOM_BYTES];
+    char id[2 * ID_RANDOM_BYTES + 1];
+    random_bytes(random, sizeof(random));
+    hex_write(random, sizeof(random), id);
+    message.client_message_id = arguments->id == NULL ? id : field_of_text(arguments->id);
+    request.message = &message;
+    request.is_reminder = message.channel_id[0] == '\0';
+    (void)parse_time(when, &request.send_unix_ms); /* a duration counts from after the uploads */
+    const struct cluster_call call = {
+        .kind = message.client_message_id[0] == '\0' ? CALL_ONCE : CALL_REPEATABLE,
+        .path = SERVICE "ScheduleMessage",
+        .what = request.is_reminder ? NULL : "channel",
+        .name = message.channel_id,
+        .request = &request.base,
+        .response = &raftogram__v1__schedule_message_response__descriptor,
+    };
+    const int code = cluster_call(cluster, &call, (ProtobufCMessage **)&response);
+    if (code == EXIT_UNAVAILABLE && call.kind == CALL_REPEATABLE) {
+        complain("to try again without doubling it: -id %s", message.client_message_id);
+    }
+    if (code != 0) {
+        return code;
+    }
+    struct table table = {.headers = headers, .columns = COLUMNS};
+    print(arguments, &table, &response->scheduled, response->scheduled != NULL);
+    table_finish(&table);
+    raftogram__v1__schedule_message_response__free_unpacked(response, NULL);
+    return EXIT_DONE;
+}
+
+/* An empty `channel_id` makes it a reminder. */
+static int schedule(struct cluster *cluster, const struct arguments *arguments,
+                    const char *channel_id, const char *when, const char *text)
+{
+    int64_t unix_ms;
+    if (!parse_time(when, &unix_ms)) {
+        complain("\"%s\" is neither a duration such as 90m nor a time such as 2027-03-01T09:00Z",
+                 when);
+        return EXIT_USAGE;
+    }
+    Raftogram__V1__SendMessageRequest message = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
+    struct attachments attachments = {0};
+    struct buf input = {0};
+    const bool is_from_stdin = strcmp(text, "-") == 0;
+    int code = is_from_stdin ? input_read(cluster, &input, "a message") : 0;
+    message.channel_id = field_of_text(channel_id);
+    message.payload = field_of_bytes(is_from_stdin ? buf_bytes(&input) : bytes_of_text(text));
+    thread_set_reply(arguments, &message);
+    if (code == 0 && message.payload.len == 0 && arguments->file_count == 0) {
+        complain("the text is empty: nothing was scheduled");
+        code = EXIT_USAGE;
+    }
+    if (code == 0) {
+        code = attachments_upload(cluster, arguments, &attachments);
+    }
+    if (code == 0) {
+        message.n_file_ids = attachments.count;
+        message.file_ids = attachments.ids;
+        code = submit(cluster, arguments, when, message);
+    }
+    attachments_finish(&attachments);
+    buf_finish(&input);
+    return code;
+}
+
+static int run_schedule(struct cluster *cluster, const struct arguments *arguments)
+{
+    const char *text = arguments->operand_count > 2 ? arguments->operands[2] : "";
+    for (size_t i = 0; i < arguments->file_count; i++) {
+        if (strcmp(text, "-") == 0 && strcmp(arguments->files[i], "-") == 0) {
+            complain("stdin can be the text or a file, but not both");
+            return EXIT_USAGE;
+        }
+    }
+    if ((arguments->options & OPTION(ALSO_IN_CHANNEL)) != 0 && arguments->thread == 0) {
+        complain("-also-in-channel needs -thread; see raftogramctl schedule -h");
+        return EXIT_USAGE;
+    }
+    const int code = attachments_check(arguments);
+    return code != 0
+               ? code
+               : schedule(cluster, arguments, arguments->operands[0], arguments->operands[1], text);
+}
+
+const struct verb verb_schedule = {
+    .name = "schedule",
+    .synopsis = "CHANNEL WHEN [TEXT|-] [-file FILE]... [-name NAME] [-id ID] [-thread N]",
+    .summary = "Sends a message later",
+    .help = WHEN_HELP "  -file FILE, -name NAME, -thread N, -also-in-channel  as for send\n"
+                      "\n"
+                      "It needs an account. scheduled lists and cancels what waits.\n"
+                      "\n"
+                      "Examples:\n"
+                      "  raftogramctl schedule general 2h \"The numbers\" -file q3.pdf\n",
+    .operands_min = 2,
+    .operands_max = 3,
+    .options = OPTION(ID) | OPTION(FILE) | OPTION(NAME) | OPTION(THREAD) | OPTION(ALSO_IN_CHANNEL),
+    .is_of_channel = true,
+    .first_operand = "channel",
+    .run = run_schedule,
+};
+
+static int run_remind(struct cluster *cluster, const struct arguments *arguments)
+{
+    return schedule(cluster, arguments, "", arguments->operands[0], arguments->operands[1]);
+}
+
+const struct verb verb_remind = {
+    .name = "remind",
+    .synopsis = "WHEN TEXT|- [-id ID]",
+    .summary = "Sets a reminder for yourself",
+    .help = WHEN_HELP "\n"
+                      "It arrives in your direct channel with yourself, and notifies you.\n"
+                      "\n"
+                      "Examples:\n"
+                      "  raftogramctl remind 45m \"Check the deployment\"\n",
+    .operands_min = 2,
+    .operands_max = 2,
+    .options = OPTION(ID),
+    .run = run_remind,
+};
+
+/* ---- scheduled ---- */
+
+static int run_list(struct cluster *cluster, const struct arguments *arguments)
+{
+    Raftogram__V1__ListScheduledRequest request = RAFTOGRAM__V1__LIST_SCHEDULED_REQUEST__INIT;
+    Raftogram__V1__ListScheduledResponse *page;
+    char after[CLUSTER_ID_BYTES_MAX + 1] = "";
+    request.after_scheduled_id = after;
+    const struct cluster_call call = {
+        .kind = CALL_READ,
+        .path = SERVICE "ListScheduled",
+        .request = &request.base,
+        .response = &raftogram__v1__list_scheduled_response__descriptor,
+    };
+    struct table table = {.headers = headers, .columns = COLUMNS};
+    int code = 0;
+    for (bool has_more = true; has_more;) {
+        code = cluster_call(cluster, &call, (ProtobufCMessage **)&page);
+        if (code != 0) {
+            break;
+        }
+        print(arguments, &table, page->scheduled, page->n_scheduled);
+        has_more = page->has_more && page->n_scheduled > 0;
+        if (has_more) {
+            (void)snprintf(after, sizeof(after), "%s",
+                           page->scheduled[page->n_scheduled - 1]->scheduled_id);
+        }
+        raftogram__v1__list_scheduled_response__free_unpacked(page, NULL);
+    }
+    table_finish(&table);
+    return code;
+}
+
+static int run_cancel(struct cluster *cluster, const struct arguments *arguments)
+{
+    Raftogram__V1__CancelScheduledRequest request = RAFTOGRAM__V1__CANCEL_SCHEDULED_REQUEST__INIT;
+    ProtobufCMessage *response;
+    request.scheduled_id = arguments->operands[1];
+    const struct cluster_call call = {
+        .kind = CALL_ONCE,
+        .path = SERVICE "CancelScheduled",
+        .request = &request.base,
+        .response = &raftogram__v1__cancel_scheduled_response__descriptor,
+    };
+    const int code = cluster_call(cluster, &call, &response);
+    if (code != 0) {
+        return code;
+    }
+    if (arguments->is_json) {
+        output_json(response, NULL);
+    } else {
+        accounts_say(stdout, "%s is cancelled", request.scheduled_id);
+    }
+    protobuf_c_message_free_unpacked(response, NULL);
+    return EXIT_DONE;
+}
+
+static const struct action actions[] = {
+    {"list", "", 0, 0, 0, run_list},
+    {"cancel", "ID", 1, 1, 0, run_cancel},
+};
+
+static int run_scheduled(struct cluster *cluster, const struct arguments *arguments)
+{
+    const struct action *action =
+        action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
+    if (action == NULL) {
+        complain("scheduled is followed by list or cancel, not by \"%s\"; see raftogramctl "
+                 "scheduled -h",
+                 arguments->operands[0]);
+        return EXIT_USAGE;
+    }
+    return action_run(action, cluster, arguments);
+}
+
+const struct verb verb_scheduled = {
+    .name = "scheduled",
+    .synopsis = "list|cancel [ID]",
+    .summary = "Lists and cancels your scheduled messages",
+    .help = "  list       shows the messages and reminders that wait, and those that have failed.\n"
+            "             Times are UTC. With -o json each is one line.\n"
+            "  cancel ID  removes one, with its files\n"
+            "\n"
+            "Examples:\n"
+            "  raftogramctl scheduled list\n"
+            "  raftogramctl scheduled cancel 00000000000004d2\n",
+    .operands_min = 1,
+    .operands_max = 2,
+    .first_operand = "list|cancel",
+    .run = run_scheduled,
+};

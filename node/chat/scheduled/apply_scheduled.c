@@ -1,0 +1,194 @@
+/* Schedules, replaces and cancels a message. */
+#include "chat/scheduled/apply_scheduled.h"
+
+#include "base/errors.h"
+#include "chat/channels/apply_access.h"
+#include "chat/files/apply_files.h"
+#include "chat/messages/apply_kinds.h"
+#include "chat/messages/apply_send.h"
+
+#include <string.h>
+
+/* Each of these weighs as much as a short message. */
+enum { WEIGHT_BYTES = 4096, WEIGHT_RECORDS = 8 };
+#define RECEIPT_LOOKS 4
+
+struct step {
+    struct record_access records;
+    const struct command *command;
+    const uint8_t *subject;
+    struct scheduled_change change;
+    struct opening opening;
+};
+
+/* ---- receipts ---- */
+
+/* As for a send, the id counts in one channel. A replacement may keep that of what it replaces. */
+static struct client_id_digest digest_request(const struct scheduled_change *change)
+{
+    const struct bytes channel_id = change->added.channel_id;
+    uint8_t scope[sizeof(uint64_t) + CLIENT_ID_DIGEST_BYTES] = {0};
+    struct client_id_digest digest = {0};
+    if (channel_id.size > 0) {
+        client_id_digest(&client_id_no_secret, channel_id, (struct bytes){0}, &digest);
+    }
+    store_u64(scope, change->removed_id);
+    memcpy(scope + sizeof(uint64_t), digest.bytes, sizeof(digest.bytes));
+    client_id_digest(&client_id_no_secret, change->added.client_message_id,
+                     (struct bytes){scope, sizeof(scope)}, &digest);
+    return digest;
+}
+
+/* A new receipt lands at a random place among its owner's, and removes expired ones behind it. So
+ * few of those remain, without an index or a job. */
+static void add_receipt(struct step *step, const struct client_id_digest *digest,
+                        const struct scheduled_receipt *receipt)
+{
+    struct record_access *records = &step->records;
+    const struct record_key prefix = RECORD_PREFIX(scheduled_receipt_record, step->subject);
+    struct record_key key = RECORD_KEY(scheduled_receipt_record, step->subject, digest->bytes);
+    struct bytes value;
+    for (size_t i = 0; i < RECEIPT_LOOKS && records_next(records, prefix, &key, &value); i++) {
+        struct scheduled_receipt other;
+        records_fail(records, RECORD_DECODE(scheduled_receipt_record, value, &other));
+        if (records_is_expired(records, other.send_ms + SCHEDULED_RECEIPT_MS)) {
+            records_put(records, key, (struct bytes){0});
+        }
+    }
+    RECORDS_PUT(records, receipt, scheduled_receipt_record, step->subject, digest->bytes);
+}
+
+/* ---- a new one ---- */
+
+/* Does all that sending it now would do, short of storing it, and takes that back. The meter has
+ * then charged the author for the inbox items too. Sets `out` to the channel, not pinned. */
+static enum command_outcome try_sending(struct step *step, struct overlay_channel **out)
+{
+    struct record_access *records = &step->records;
+    struct chat *chat = records->chat;
+    struct scheduled *added = &step->change.added;
+    struct command message = scheduled_message(added, &step->change.content);
+    enum command_outcome outcome = COMMAND_OK;
+    size_t count = 0;
+    scheduled_complete(&message, step->command, &step->change.claims);
+    const struct list *savepoint = apply_savepoint(chat);
+    records_fail(records, apply_try_message(chat, &message, out, &outcome));
+    const size_t item_count = chat->applier.item_count;
+    records_fail(records, apply_roll_back(chat, savepoint, &count));
+    added->weight += (count > item_count ? count : item_count) / WEIGHT_RECORDS;
+    return outcome;
+}
+
+static enum command_outcome add(struct step *step)
+{
+    struct record_access *records = &step->records;
+    struct scheduled *added = &step->change.added;
+    const struct scheduled_content *content = &step->change.content;
+    struct account account;
+    if (!records_get_account(records, added->user_id, &account)) {
+        return COMMAND_USER_NOT_FOUND;
+    }
+    if ((account.flags & ACCOUNT_IS_DISABLED) != 0) {
+        return COMMAND_USER_DISABLED;
+    }
+    if (added->send_ms <= records->now_ms ||
+        added->send_ms - records->now_ms > SCHEDULED_AHEAD_MS_MAX) {
+        return COMMAND_INVALID_SEND_TIME;
+    }
+    added->cluster_id = (struct bytes){records->chat->applier.working.cluster_id, CLUSTER_ID_BYTES};
+    added->weight = 1 + (content->payload.size + content->extras.size) / WEIGHT_BYTES +
+                    added->file_ids.size / FILE_ID_BYTES;
+    struct overlay_channel *channel = NULL;
+    enum command_outcome outcome = COMMAND_OK;
+    if (scheduled_is_reminder(added)) {
+        /* It is opened now, or many first reminders for the same time would need an entry each. */
+        channel = scheduled_open_own(records, step->command, added, &step->opening);
+    } else {
+        outcome = try_sending(step, &channel);
+    }
+    if (outcome != COMMAND_OK || channel == NULL) {
+        return outcome != COMMAND_OK ? outcome : COMMAND_REFUSED;
+    }
+    added->life = apply_life_of(channel);
+    channel->pins++;
+    if (!scheduled_add(records, step->subject, records->index, added, content)) {
+        outcome = COMMAND_TOO_MANY_SCHEDULED;
+    } else if (!records_hold_files(records, added->file_ids, channel, step->subject,
+                                   records->index)) {
+        outcome = COMMAND_FILE_NOT_FOUND;
+    }
+    channel->pins--;
+    return outcome;
+}
+
+/* ---- the command ---- */
+
+static enum command_outcome change_list(struct step *step)
+{
+    struct record_access *records = &step->records;
+    const uint64_t removed_id = step->change.removed_id;
+    struct scheduled removed = {0};
+    if (removed_id != 0) {
+        if (!RECORDS_FIND(records, &removed, scheduled_record, step->subject, removed_id)) {
+            return COMMAND_SCHEDULED_NOT_FOUND;
+        }
+        scheduled_remove(records, step->subject, removed_id, &removed);
+    }
+    const enum command_outcome outcome =
+        step->change.added.user_id.size > 0 ? add(step) : COMMAND_OK;
+    scheduled_discard_files(records, step->subject, &removed);
+    return outcome;
+}
+
+static void schedule_once(struct step *step, struct command_result *out)
+{
+    struct record_access *records = &step->records;
+    const bool has_id = step->change.added.client_message_id.size > 0;
+    const struct client_id_digest digest =
+        has_id ? digest_request(&step->change) : (struct client_id_digest){0};
+    struct scheduled_receipt receipt = {records->index, step->change.added.send_ms};
+    out->deduplicated = has_id && RECORDS_FIND(records, &receipt, scheduled_receipt_record,
+                                               step->subject, digest.bytes);
+    out->outcome = out->deduplicated ? COMMAND_OK : change_list(step);
+    if (out->outcome != COMMAND_OK) {
+        return;
+    }
+    if (has_id && !out->deduplicated) {
+        add_receipt(step, &digest, &receipt);
+    }
+    struct buf *result = &records->chat->applier.result;
+    buf_reset(result);
+    buf_append_u64(result, receipt.send_ms);
+    records_fail(records, buf_failed(result) ? ERR_NOMEM : 0);
+    out->sequence = receipt.id;
+    out->items = buf_bytes(result);
+}
+
+static bool is_by_author(const struct step *step)
+{
+    uint8_t author[ACCOUNT_KEY_BYTES];
+    account_subject_key(step->change.added.user_id, author);
+    return memcmp(author, step->subject, sizeof(author)) == 0;
+}
+
+int apply_scheduled(struct chat *chat, const struct command *command, struct command_result *out)
+{
+    struct step step = {
+        .records = {chat, apply_index(chat), .now_ms = (uint64_t)command->timestamp_ms},
+        .command = command,
+        .subject = command->guard.subject,
+    };
+    out->outcome = COMMAND_REFUSED;
+    if (scheduled_change_decode(command->value, &step.change) != 0) {
+        return 0;
+    }
+    if (step.change.added.user_id.size == 0) {
+        out->outcome = change_list(&step);
+    } else if (is_by_author(&step)) {
+        schedule_once(&step, out);
+    }
+    if (step.records.rc != 0 || out->outcome != COMMAND_OK) {
+        scheduled_undo_opening(chat, &step.opening);
+    }
+    return records_finish(&step.records);
+}

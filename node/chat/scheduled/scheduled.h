@@ -1,0 +1,118 @@
+/* Scheduled messages and reminders, as the log and the store hold them
+ * (docs/design/scheduled.md). The id of one is the index of the entry that scheduled it. */
+#ifndef RAFTOGRAM_CHAT_SCHEDULED_H
+#define RAFTOGRAM_CHAT_SCHEDULED_H
+
+#include "chat/command.h"
+#include "chat/records/record.h"
+
+#define SCHEDULED_MAX 100 /* of one account, with those that have failed */
+#define SCHEDULED_DAY_MS UINT64_C(86400000)
+#define SCHEDULED_AHEAD_MS_MAX (366 * SCHEDULED_DAY_MS)
+#define SCHEDULED_LATE_MS_MAX UINT64_C(3600000)
+#define SCHEDULED_RECEIPT_MS (30 * SCHEDULED_DAY_MS) /* after the message's time, at least */
+#define SCHEDULED_HEAD_BYTES_MAX 4096
+/* Of a payload and its extras. A command must have space for the rest. */
+#define SCHEDULED_CONTENT_BYTES_MAX (COMMAND_PAYLOAD_BYTES_MAX - 2 * SCHEDULED_HEAD_BYTES_MAX)
+#define SCHEDULED_FAILURE_BYTES_MAX 32
+#define SCHEDULED_SEED_BYTES 16
+
+/* ---- records ---- */
+
+struct scheduled {
+    struct bytes user_id;
+    uint64_t send_ms;
+    struct bytes channel_id; /* as its author gave it; empty: a reminder */
+    struct bytes client_message_id;
+    uint64_t target_sequence;
+    uint64_t thread; /* enum command_thread */
+    struct bytes file_ids;
+    struct bytes mentions;         /* one entry (attention/mention_list.h), not yet resolved */
+    uint64_t has_given_mentions;   /* they were not read from the text */
+    uint64_t given_user_count;     /* the ids after so many were given as groups */
+    struct bytes about_channel_id; /* as in the extras */
+    struct bytes seed;             /* random, for the id of a new direct channel */
+    /* Apply sets the rest. */
+    uint64_t life;           /* of the channel */
+    struct bytes cluster_id; /* another one than the cluster's: it was restored */
+    uint64_t weight;         /* what sending it costs, in short messages; 0: its time is over */
+    struct bytes failure;    /* an error's reason */
+};
+RECORD_TYPE(scheduled_record, struct scheduled, const uint8_t subject[ACCOUNT_KEY_BYTES],
+            uint64_t id);
+
+/* It can be large, so only sending and listing read it. */
+struct scheduled_content {
+    struct bytes payload;
+    struct bytes extras;
+};
+RECORD_TYPE(scheduled_content_record, struct scheduled_content,
+            const uint8_t subject[ACCOUNT_KEY_BYTES], uint64_t id);
+
+struct scheduled_number {
+    uint64_t value;
+};
+/* The index by time of those with a weight, which is its value. */
+RECORD_TYPE(scheduled_time_record, struct scheduled_number, uint64_t send_ms,
+            const uint8_t subject[ACCOUNT_KEY_BYTES], uint64_t id);
+RECORD_TYPE(scheduled_count_record, struct scheduled_number,
+            const uint8_t subject[ACCOUNT_KEY_BYTES]);
+
+/* The result of a request with a client_message_id. It outlives the scheduled message. */
+struct scheduled_receipt {
+    uint64_t id;
+    uint64_t send_ms;
+};
+RECORD_TYPE(scheduled_receipt_record, struct scheduled_receipt,
+            const uint8_t subject[ACCOUNT_KEY_BYTES], const uint8_t digest[CLIENT_ID_DIGEST_BYTES]);
+
+static inline bool scheduled_is_reminder(const struct scheduled *scheduled)
+{
+    return scheduled->channel_id.size == 0;
+}
+
+/* Returns why this cluster will not send it; empty if nothing is known. */
+struct bytes scheduled_failure(const struct scheduled *scheduled,
+                               const uint8_t cluster_id[CLUSTER_ID_BYTES]);
+/* Returns its SEND_MESSAGE, without a time and claims. */
+struct command scheduled_message(const struct scheduled *scheduled,
+                                 const struct scheduled_content *content);
+
+/* What the author's roles grant, as claims_pack() gives it. */
+struct scheduled_claims {
+    uint64_t on_channel;
+    uint64_t on_about_channel;
+    uint64_t is_forbidden; /* they show the public channel, but do not allow sending there */
+};
+
+/* ---- the value of a COMMAND_SCHEDULED ---- */
+
+/* It removes one of its sender's, adds one, or both. The result's sequence is the new id, and its
+ * items are the send_ms (u64). */
+struct scheduled_change {
+    uint64_t removed_id;    /* 0: none */
+    struct scheduled added; /* without a user_id: none */
+    struct scheduled_content content;
+    struct scheduled_claims claims;
+};
+void scheduled_change_encode(const struct scheduled_change *change, struct buf *out);
+/* Also checks the fields. Errors: ERR_CORRUPT. */
+int scheduled_change_decode(struct bytes value, struct scheduled_change *out);
+
+/* ---- the value of a COMMAND_SEND_DUE: a list of these ---- */
+
+#define DUE_ITEMS_MAX 64
+#define DUE_ITEM_BYTES_MAX 64
+
+struct due_item {
+    struct bytes subject;
+    uint64_t id;
+    uint64_t as_of; /* as in a guard: the claims were valid at this index */
+    uint64_t weight;
+    struct scheduled_claims claims;
+};
+void due_list_add(struct buf *list, const struct due_item *item);
+/* Returns the number of items; 0 if the list is malformed. */
+size_t due_list_decode(struct bytes list, struct due_item out[DUE_ITEMS_MAX]);
+
+#endif

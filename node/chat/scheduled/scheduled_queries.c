@@ -1,0 +1,10 @@
+/* Queries about scheduled messages. */
+#include "chat/scheduled/scheduled_queries.h"
+
+#include "chat/chat_internal.h"
+
+bool chat_may_have_scheduled(struct chat *chat)
+{
+    return atomic_load(&chat->account_changes.has_accounts) &&
+           atomic_load(&chat->command_format) >= COMMAND_RESTRICTIONS_FORMAT;
+}
