@@ -35,24 +35,40 @@ struct carrier {
     size_t origin_count;
     bool has_warned;          /* of a redirect */
     struct buf authorization; /* a header; empty without a token */
+    struct buf emoji_list_url;
     struct downloader *downloader;
     unsigned silences;
+    unsigned fetch_silences; /* emoji have another host than files */
     int fd;
 };
 
-static int read_origin(const char *url, struct fetch_origin *out)
+static bool is_of_api(const char *path)
 {
+    return path != NULL && (strcmp(path, "/api") == 0 || strcmp(path, "/api/") == 0);
+}
+
+static int read_origin(struct carrier *carrier, const char *url)
+{
+    struct fetch_origin *out = &carrier->origins[carrier->origin_count++];
     const char *problem = fetch_check_url(url);
     problem = problem != NULL ? problem : fetch_find_origin(url, out);
     const char *path = problem == NULL ? strpbrk(strstr(url, "://") + 3, "/?") : NULL;
-    if (path != NULL && strcmp(path, "/") != 0) {
+    if (path != NULL && strcmp(path, "/") != 0 && !is_of_api(path)) {
         problem = "must have no path, as in " SLACK_FILES_ORIGIN;
     }
     if (problem != NULL) {
         complain("-files-origin %s", problem);
         return EXIT_USAGE;
     }
-    return 0;
+    struct buf *list_url = &carrier->emoji_list_url;
+    const char *host = slack_api_host(out->text);
+    if (is_of_api(path)) {
+        buf_reset(list_url);
+        buf_printf(list_url, "%s/api/emoji.list", out->text);
+    } else if (host != NULL && list_url->size == 0) {
+        buf_printf(list_url, "https://%s/api/emoji.list", host);
+    }
+    return buf_failed(list_url) ? importer_fail_without_memory() : 0;
 }
 
 static const char *origins_of(const struct arguments *arguments)
@@ -65,8 +81,7 @@ static int read_origins(struct carrier *carrier, const char *list)
     for (const char *at = list; carrier->origin_count < ORIGINS_MAX; at++) {
         const size_t size = strcspn(at, ",");
         char *url = strndup(at, size);
-        int code = url != NULL ? read_origin(url, &carrier->origins[carrier->origin_count++])
-                               : importer_fail_without_memory();
+        int code = url != NULL ? read_origin(carrier, url) : importer_fail_without_memory();
         free(url);
         at += size;
         if (code != 0 || *at == '\0') {
@@ -141,6 +156,7 @@ void carrier_destroy(struct carrier *carrier)
     }
     downloader_destroy(carrier->downloader);
     buf_finish(&carrier->authorization);
+    buf_finish(&carrier->emoji_list_url);
     free(carrier);
 }
 
@@ -271,13 +287,13 @@ static void judge_download(int rc, const struct download *download, const struct
 }
 
 /* Repeats a request while the host is busy. `*rc` is the result of downloader_get(). */
-static int request_file(struct carrier *carrier, const char *url, enum slack_trust trust, int *rc,
-                        struct download *out)
+static int request_file(struct carrier *carrier, const char *url, enum slack_trust trust,
+                        uint64_t bytes_max, int *rc, struct download *out)
 {
     const struct fetch_request request = {
         .url = url,
         .headers = {trust == SLACK_WITH_TOKEN ? buf_text(&carrier->authorization) : NULL},
-        .response_bytes_max = carrier->importer->file_bytes_max,
+        .response_bytes_max = bytes_max,
         .timeout_ms = STALL_MS,
     };
     for (unsigned attempt = 1;; attempt++) {
@@ -318,7 +334,8 @@ static int download(struct carrier *carrier, const struct source_file *file, uin
     }
     struct download result = {0};
     int rc = 0;
-    int code = request_file(carrier, file->url, SLACK_WITH_TOKEN, &rc, &result);
+    const uint64_t bytes_max = carrier->importer->file_bytes_max;
+    int code = request_file(carrier, file->url, SLACK_WITH_TOKEN, bytes_max, &rc, &result);
     unsigned redirects = 0;
     for (; code == 0 && rc == 0 && result.status / 100 == 3 && redirects < REDIRECTS_MAX;
          redirects++) {
@@ -329,7 +346,7 @@ static int download(struct carrier *carrier, const struct source_file *file, uin
             warn_of_redirect(carrier, url);
             break;
         }
-        code = request_file(carrier, url, trust, &rc, &result);
+        code = request_file(carrier, url, trust, bytes_max, &rc, &result);
         if (trust == SLACK_WITHOUT_TOKEN && (result.status == 401 || result.status == 403)) {
             warn_of_redirect(carrier, url);
         }
@@ -416,4 +433,68 @@ int carrier_carry(struct carrier *carrier, const char *channel_id, const struct 
         importer->file_bytes_left -= size;
     }
     return 0;
+}
+
+/* ---- emoji ---- */
+
+const char *carrier_emoji_list_url(struct carrier *carrier)
+{
+    return carrier->downloader != NULL && carrier->emoji_list_url.size > 0
+               ? buf_text(&carrier->emoji_list_url)
+               : NULL;
+}
+
+static int read_temporary(struct carrier *carrier, struct buf *out)
+{
+    char chunk[CHUNK_BYTES];
+    for (ssize_t got = 1; got > 0 && !buf_failed(out);) {
+        got = pread(carrier->fd, chunk, sizeof(chunk), (off_t)out->size);
+        if (got < 0) {
+            return fail_temporary();
+        }
+        buf_append(out, chunk, (size_t)got);
+    }
+    return buf_failed(out) ? importer_fail_without_memory() : 0;
+}
+
+static int fail_fetch(struct fetched *out, const char *problem, const char *detail)
+{
+    (void)snprintf(out->problem, sizeof(out->problem), "%s%.100s", problem, detail);
+    return 0;
+}
+
+int carrier_fetch(struct carrier *carrier, const char *url, bool with_token, size_t bytes_max,
+                  struct fetched *out)
+{
+    *out = (struct fetched){0};
+    if (carrier->fetch_silences == SILENCES_MAX) {
+        return fail_fetch(out, "it was not tried, because the host does not respond", "");
+    }
+    struct download result = {0};
+    char location[sizeof(result.location)];
+    for (unsigned redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
+        if (fetch_check_url(url) != NULL || trust_of(carrier, url, true) == SLACK_FOREIGN) {
+            return fail_fetch(out, "it is on another host than -files-origin", "");
+        }
+        int rc = 0;
+        const enum slack_trust trust =
+            with_token && redirects == 0 ? SLACK_WITH_TOKEN : SLACK_WITHOUT_TOKEN;
+        const int code = request_file(carrier, url, trust, bytes_max, &rc, &result);
+        if (code != 0) {
+            return code;
+        }
+        out->is_too_large = rc == ERR_FULL;
+        carrier->fetch_silences = rc == ERR_IO ? carrier->fetch_silences + 1 : 0;
+        if (rc != 0) {
+            return fail_fetch(out, "the download failed: ", result.error);
+        }
+        if (result.status / 100 != 3) {
+            break;
+        }
+        url = memcpy(location, result.location, sizeof(location));
+    }
+    char status[16];
+    (void)snprintf(status, sizeof(status), "%d", result.status);
+    return result.status == 200 ? read_temporary(carrier, &out->body)
+                                : fail_fetch(out, "the host responds with status ", status);
 }

@@ -26,4 +26,18 @@ struct carried {
 int carrier_carry(struct carrier *carrier, const char *channel_id, const struct source_file *file,
                   struct carried *out);
 
+/* Returns the address of Slack's emoji.list; NULL without a token or an API. */
+const char *carrier_emoji_list_url(struct carrier *carrier);
+
+struct fetched {
+    struct buf body;                   /* finish it in every case */
+    char problem[REPORT_REASON_BYTES]; /* empty: it has arrived */
+    bool is_too_large;
+};
+
+/* Downloads into memory, from a host that a file's redirect may reach. The token follows no
+ * redirect. Requires a token. */
+int carrier_fetch(struct carrier *carrier, const char *url, bool with_token, size_t bytes_max,
+                  struct fetched *out);
+
 #endif

@@ -108,6 +108,10 @@ void report_print(struct report *report, bool is_dry_run, const char *web_url)
     print_count(report->replies, "reply", "replies", "), ");
     print_count(report->reactions, "reaction", "reactions", " and ");
     print_count(report->files, "file", "files", ".\n");
+    if (report->emoji > 0) {
+        printf("%s %" PRIu64 " custom emoji.\n", is_dry_run ? "Would import" : "Imported",
+               report->emoji);
+    }
     if (report->new_users < report->users) {
         print_count(report->users - report->new_users, "account was", "accounts were",
                     " there already.\n");
@@ -138,6 +142,9 @@ void report_print(struct report *report, bool is_dry_run, const char *web_url)
         print_count(report->links, "link", "links", " would lead to ");
         printf("%s for good. If people open another address, set http.public_url first.\n",
                web_url);
+    }
+    if (report->emoji_note != NULL) {
+        puts(report->emoji_note);
     }
     print_tallies(&report->altered, "ALTERED");
     print_tallies(&report->skipped, "SKIPPED");
@@ -171,6 +178,9 @@ void report_print_json(const struct report *report, bool is_dry_run)
                ",\"replies\":%" PRIu64 ",\"reactions\":%" PRIu64 ",\"files\":%" PRIu64,
                report->users, report->channels, report->messages, report->replies,
                report->reactions, report->files);
+    if (report->emoji > 0) {
+        buf_printf(&text, ",\"emoji\":%" PRIu64, report->emoji);
+    }
     if (report->channel_id[0] != '\0') {
         buf_append_text(&text, ",\"channelId\":");
         json_append_string(&text, bytes_of_text(report->channel_id));

@@ -27,6 +27,8 @@ struct report {
     uint64_t replies;
     uint64_t reactions;
     uint64_t files;
+    uint64_t emoji;
+    const char *emoji_note; /* static; why none were tried, or NULL */
 
     uint64_t new_users; /* these four: what this run adds */
     uint64_t new_messages;

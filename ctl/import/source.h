@@ -132,6 +132,11 @@ struct source_message {
     size_t link_count;
 };
 
+struct source_emoji {
+    const char *name;
+    const char *path; /* for export_file_open(); the file may be missing */
+};
+
 /* Records that were left out for one reason, or not taken as they were written. */
 struct source_skip {
     const char *reason; /* a short phrase, such as "join and leave notices" */
@@ -147,6 +152,8 @@ struct source_contents {
     const struct source_conversation *const *conversations;
     size_t conversation_count;
     uint64_t message_count; /* of all conversations: the measure of the import's progress */
+    const struct source_emoji *emoji;
+    size_t emoji_count;
     const struct source_skip *skips;
     size_t skip_count;
     struct export_archive *archive; /* for the paths of files; NULL for a backup */

@@ -6,6 +6,7 @@
 #include "import/accounts.h"
 #include "import/backup/comeback.h"
 #include "import/channels.h"
+#include "import/emoji.h"
 #include "import/garbled.h"
 #include "import/history.h"
 #include "verbs.h"
@@ -183,6 +184,7 @@ static int import_export(struct importer *importer, struct carrier *carrier, con
         code = ask_about_late(importer, &has_asked);
     }
     code = code != 0 ? code : run_steps(importer, carrier);
+    code = code != 0 ? code : import_emoji(importer, carrier);
     if (code != 0 && importer->report.users > 0 && !importer->is_dry_run) {
         complain("the import is incomplete; the same command continues it");
     }
@@ -261,7 +263,7 @@ const struct verb verb_import = {
         "                          account ID; may be repeated\n"
         "  -roles R                roles of new accounts (default member); guests get none\n"
         "  -team NAME              the team, if a Mattermost export has several\n"
-        "  -files-token-file FILE  a token for the files that are not in the export\n"
+        "  -files-token-file FILE  a token for the files and emoji that are not in the export\n"
         "  -files-origin URL,...   the hosts that get this token\n"
         "                          (default https://files.slack.com)\n"
         "\n"

@@ -1,8 +1,9 @@
-/* GET and HEAD of a User.avatar_url or a logo_url: a GetAvatar or GetLogo, with the headers of a
- * file. */
+/* GET and HEAD of a User.avatar_url, a logo_url or an Emoji.url: a GetAvatar, GetLogo or GetEmoji,
+ * with the headers of a file. */
 #include "connect/connect.h"
 #include "files.h"
 #include "raftogram/v1/accounts.pb-c.h"
+#include "raftogram/v1/messaging.pb-c.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,6 +34,11 @@ static struct picture picture_of(const ProtobufCMessage *response)
         const Raftogram__V1__GetLogoResponse *logo = (const void *)response;
         return (struct picture){logo->image, logo->content_type, logo->logo_url,
                                 "the organization has another logo now: see logoUrl"};
+    }
+    if (response->descriptor == &raftogram__v1__get_emoji_response__descriptor) {
+        const Raftogram__V1__GetEmojiResponse *emoji = (const void *)response;
+        return (struct picture){emoji->image, emoji->content_type, emoji->url,
+                                "this emoji has another image now: see its url"};
     }
     const Raftogram__V1__GetAvatarResponse *avatar = (const void *)response;
     return (struct picture){avatar->image, avatar->content_type, avatar->avatar_url,
@@ -116,12 +122,13 @@ static bool is_servable(const struct request *request, const char *version, stru
 {
     if (request->head->method != HTTP_METHOD_GET && request->head->method != HTTP_METHOD_HEAD) {
         connect_refuse(405, DISPATCH_UNIMPLEMENTED,
-                       "set a picture with SetAvatar, and the logo with SetOrganization", answer);
+                       "set a picture with SetAvatar, SetOrganization or SetEmoji", answer);
         answer->allow = "GET, HEAD";
         return false;
     }
     if (version == NULL || strlen(version) > VERSION_BYTES_MAX) {
-        connect_refuse(404, DISPATCH_NOT_FOUND, "this is no avatarUrl or logoUrl", answer);
+        connect_refuse(404, DISPATCH_NOT_FOUND, "this is no avatarUrl, logoUrl or url of an emoji",
+                       answer);
         return false;
     }
     return true;
@@ -162,6 +169,30 @@ bool avatar_serve(const struct request *request, const char *rest, struct answer
     return is_servable(request, version, answer) &&
            submit(request, DISPATCH_GET_AVATAR, make_request(rest, (size_t)(slash - rest)), version,
                   answer);
+}
+
+/* Returns NULL without memory. */
+static ProtobufCMessage *make_emoji_request(const char *name, size_t size)
+{
+    Raftogram__V1__GetEmojiRequest *request = malloc(sizeof(*request));
+    char *copy = strndup(name, size);
+    if (request == NULL || copy == NULL) {
+        free(request);
+        free(copy);
+        return NULL;
+    }
+    raftogram__v1__get_emoji_request__init(request);
+    request->name = copy;
+    return &request->base;
+}
+
+bool emoji_serve(const struct request *request, const char *rest, struct answer *answer)
+{
+    const char *slash = strchr(rest, '/');
+    const char *version = slash != NULL ? slash + 1 : NULL;
+    return is_servable(request, version, answer) &&
+           submit(request, DISPATCH_GET_EMOJI, make_emoji_request(rest, (size_t)(slash - rest)),
+                  version, answer);
 }
 
 bool logo_serve(const struct request *request, const char *version, struct answer *answer)

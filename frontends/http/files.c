@@ -3,11 +3,17 @@
 
 #include "connect/connect.h"
 #include "services/accounts/accounts.h"
+#include "services/emoji/emoji.h"
 #include "services/organization/organization.h"
 
 static bool is_of_avatar(const char *path)
 {
     return strncmp(path, ACCOUNTS_AVATARS_PATH, strlen(ACCOUNTS_AVATARS_PATH)) == 0;
+}
+
+static bool is_of_emoji(const char *path)
+{
+    return strncmp(path, EMOJI_PATH, strlen(EMOJI_PATH)) == 0;
 }
 
 bool files_is_of_logo(const char *path)
@@ -18,7 +24,7 @@ bool files_is_of_logo(const char *path)
 bool files_has_path(const char *path)
 {
     size_t size = strlen(FILES_PATH);
-    return is_of_avatar(path) || files_is_of_logo(path) ||
+    return is_of_avatar(path) || is_of_emoji(path) || files_is_of_logo(path) ||
            (strncmp(path, FILES_PATH, size) == 0 && (path[size] == '\0' || path[size] == '/'));
 }
 
@@ -33,6 +39,9 @@ bool files_serve(const struct request *request, struct answer *answer)
     }
     if (is_of_avatar(request->path)) {
         return avatar_serve(request, request->path + strlen(ACCOUNTS_AVATARS_PATH), answer);
+    }
+    if (is_of_emoji(request->path)) {
+        return emoji_serve(request, request->path + strlen(EMOJI_PATH), answer);
     }
     if (files_is_of_logo(request->path)) {
         return logo_serve(request, request->path + strlen(ORGANIZATION_LOGO_PATH), answer);

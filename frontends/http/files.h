@@ -14,8 +14,9 @@ bool files_has_path(const char *path);
 bool files_is_of_logo(const char *path);
 /* Each returns true if the response comes later. Otherwise it is `answer`. */
 bool files_serve(const struct request *request, struct answer *answer);
-/* avatar.c: `rest` is what follows ACCOUNTS_AVATARS_PATH. */
+/* avatar.c: `rest` is what follows ACCOUNTS_AVATARS_PATH or EMOJI_PATH. */
 bool avatar_serve(const struct request *request, const char *rest, struct answer *answer);
+bool emoji_serve(const struct request *request, const char *rest, struct answer *answer);
 bool logo_serve(const struct request *request, const char *version, struct answer *answer);
 bool file_upload_serve(const struct request *request, struct answer *answer);
 struct dispatch_upload_head;

@@ -6,6 +6,7 @@
 #include "http_internal.h"
 #include "manifest.h"
 #include "services/accounts/accounts.h"
+#include "services/emoji/emoji.h"
 #include "services/organization/organization.h"
 #include "slack_route.h"
 
@@ -248,6 +249,7 @@ static void serve(struct session *session, const struct dispatch_status *login)
     session->is_of_own_page =
         (bytes_has_prefix(head->path, bytes_of_text(FILES_PATH)) ||
          bytes_has_prefix(head->path, bytes_of_text(ACCOUNTS_AVATARS_PATH)) ||
+         bytes_has_prefix(head->path, bytes_of_text(EMOJI_PATH)) ||
          bytes_has_prefix(head->path, bytes_of_text(ORGANIZATION_LOGO_PATH))) &&
         session_is_of_own_page(session);
     session->is_of_allowed_origin =

@@ -119,7 +119,8 @@ void mcp_react(struct mcp_call *call)
 {
     if (!show_reaction(call)) {
         mcp_show_string(call, call->result, "hint",
-                        "No emoji has this code, so people see the text itself. To replace it, "
+                        "No emoji has this code, so people see the text itself, unless it is the "
+                        ":name: of a custom one. To replace it, "
                         "call remove_reaction, and react with the emoji's character");
     }
     mcp_put(call, call->arguments, "text", json_incref(json_object_get(call->result, "text")));

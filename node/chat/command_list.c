@@ -7,6 +7,7 @@ extern const struct command_type apps_commands[];
 extern const struct command_type attention_commands[];
 extern const struct command_type channels_commands[];
 extern const struct command_type cluster_commands[];
+extern const struct command_type emoji_commands[];
 extern const struct command_type files_commands[];
 extern const struct command_type groups_commands[];
 extern const struct command_type hooks_commands[];
@@ -30,19 +31,15 @@ extern const struct command_type trash_commands[];
 
 /* Messages come first, so that a send is found at once. */
 static const struct command_type *const features[] = {
-    messages_commands,      channels_commands,
-    attention_commands,     accounts_commands,
-    files_commands,         hooks_commands,
-    people_commands,        push_commands,
-    import_commands,        trash_commands,
-    make_private_commands,  kv_commands,
-    cluster_commands,       policy_commands,
-    renewal_commands,       scheduled_commands,
-    mail_commands,          groups_commands,
-    organization_commands,  notifications_commands,
-    second_factor_commands, apps_commands,
-    slack_commands,         ticket_commands,
-    interaction_commands,   NULL,
+    messages_commands,      channels_commands,     attention_commands,
+    accounts_commands,      files_commands,        hooks_commands,
+    people_commands,        push_commands,         import_commands,
+    trash_commands,         make_private_commands, kv_commands,
+    cluster_commands,       policy_commands,       renewal_commands,
+    scheduled_commands,     emoji_commands,        mail_commands,
+    groups_commands,        organization_commands, notifications_commands,
+    second_factor_commands, apps_commands,         slack_commands,
+    ticket_commands,        interaction_commands,  NULL,
 };
 
 const struct command_type *command_type_find(unsigned number)

@@ -68,6 +68,13 @@ static bool try_again(struct work *work)
     return ++work->tries < TRIES_MAX && catch_up_await(work->dispatch, &work->catch_up);
 }
 
+/* A moderator or an admin would not have got these. */
+static bool depends_on_roles(enum command_outcome outcome)
+{
+    return outcome == COMMAND_NOT_AUTHOR || outcome == COMMAND_NOT_EMOJI_CREATOR ||
+           outcome == COMMAND_EMOJI_WAS_DELETED || outcome == COMMAND_EMOJI_SHARE_FULL;
+}
+
 static bool may_be_of_changed_account(const struct work *work)
 {
     const struct node_request *request = &work->request;
@@ -83,7 +90,7 @@ static bool may_be_of_changed_account(const struct work *work)
         return work->tries == 0 && work->may_lack_claims;
     }
     return request->result.outcome == COMMAND_ACCOUNT_CHANGED ||
-           (request->result.outcome == COMMAND_NOT_AUTHOR && work->tries == 0 &&
+           (depends_on_roles(request->result.outcome) && work->tries == 0 &&
             request->chain == NULL && access_may_lag(&work->call->caller));
 }
 

@@ -60,6 +60,16 @@ struct bytes markup_find_emoji(struct bytes name)
     return row != NULL ? form_of(*row, tone) : (struct bytes){0};
 }
 
+bool markup_is_standard_emoji(struct bytes name)
+{
+    for (size_t i = 0; tones[i].suffix[0] == ':'; i++) {
+        if (bytes_equal(name, bytes_of_text(tones[i].suffix + 2))) {
+            return true;
+        }
+    }
+    return markup_find_emoji(name).size > 0;
+}
+
 static const char *find_name(struct bytes emoji)
 {
     const char *const *row =

@@ -76,6 +76,8 @@ const char *markup_skip_code(const char *at);
 /* Returns the emoji of a short code without its colons, as the web UI writes it; nothing if it is
  * unknown. A skin tone may follow, as in "wave::skin-tone-2" or "wave_light_skin_tone". */
 struct bytes markup_find_emoji(struct bytes name);
+/* True for those codes, and for the tones alone: no custom emoji may have such a name. */
+bool markup_is_standard_emoji(struct bytes name);
 /* The same for a whole text that can only mean one emoji: a short code with or without its colons,
  * in any case and with any separators, or the emoji with other variation selectors. */
 struct bytes markup_guess_emoji(struct bytes text);

@@ -478,6 +478,17 @@ static void read_post(struct mattermost *state, const json_t *post)
 
 /* ---- lines ---- */
 
+/* An archive has the image below data/, and a plain export in exported_emoji/. */
+static void read_emoji(struct source *source, const json_t *record)
+{
+    const char *given = reader_string(record, "image");
+    char path[EXPORT_PATH_BYTES_MAX];
+    uint64_t size_bytes;
+    (void)snprintf(path, sizeof(path), "data/%s", given);
+    reader_add_custom_emoji(source, reader_string(record, "name"),
+                            export_find(reader_archive(source), path, &size_bytes) ? path : given);
+}
+
 static void read_line(void *context, const json_t *line)
 {
     struct mattermost *state = context;
@@ -505,7 +516,7 @@ static void read_line(void *context, const json_t *line)
         (void)note_team(state, reader_string(record, "name"),
                         reader_string(record, "display_name"));
     } else if (strcmp(type, "emoji") == 0) {
-        reader_skip(state->source, "images of custom emoji", reader_string(record, "name"));
+        read_emoji(state->source, record);
     } else if (strcmp(type, "version") != 0) {
         reader_skip(state->source, "roles, schemes and records of unknown types", type);
     } else if (json_integer_value(record) > 1) {

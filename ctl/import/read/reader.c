@@ -510,6 +510,14 @@ void reader_set_topic(struct source *source, struct source_conversation *convers
 
 /* ---- the end ---- */
 
+void reader_add_custom_emoji(struct source *source, const char *name, const char *path)
+{
+    const struct source_emoji emoji = {reader_keep_name(source, name), reader_keep(source, path)};
+    reader_hold(source, sizeof(emoji));
+    buf_append(&source->emoji, &emoji, sizeof(emoji));
+    reader_check_memory(source, !buf_failed(&source->emoji));
+}
+
 void reader_conclude(struct source *source)
 {
     struct source_contents *contents = &source->contents;
@@ -517,6 +525,8 @@ void reader_conclude(struct source *source)
     contents->person_count = count_of(&source->people);
     contents->conversations = (const struct source_conversation *const *)source->conversations.data;
     contents->conversation_count = count_of(&source->conversations);
+    contents->emoji = (const struct source_emoji *)source->emoji.data;
+    contents->emoji_count = source->emoji.size / sizeof(struct source_emoji);
     contents->skips = source->skips;
     for (size_t i = 0; i < contents->conversation_count; i++) {
         struct conversation *conversation = item_at(&source->conversations, i);
@@ -544,6 +554,7 @@ void reader_finish(struct source *source)
     free_items(&source->conversations);
     free_items(&source->people);
     free_items(&source->strings);
+    buf_finish(&source->emoji);
     json_decref(source->person_keys);
     json_decref(source->conversation_keys);
     json_decref(source->direct_members);

@@ -102,6 +102,9 @@ void reader_add_member(struct source *source, struct source_conversation *conver
 void reader_set_topic(struct source *source, struct source_conversation *conversation,
                       const char *topic, const char *purpose);
 
+/* Copies both. */
+void reader_add_custom_emoji(struct source *source, const char *name, const char *path);
+
 /* ---- messages ----
  * Write the text, add reactions and files, and then call reader_add_message(). */
 

@@ -121,6 +121,12 @@ size_t slack_read_permalink(const char *text, struct slack_permalink *out)
     return (size_t)(at - text);
 }
 
+const char *slack_api_host(const char *origin)
+{
+    return has_prefix(origin, HTTPS) ? find_domain(bytes_of_text(origin + strlen(HTTPS)), domains)
+                                     : NULL;
+}
+
 /* Both hosts may end with a port. */
 static enum slack_trust trust_sibling(const char *origin, const char *target)
 {

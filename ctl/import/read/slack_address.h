@@ -17,6 +17,9 @@ struct slack_permalink {
 /* Returns the size of the permalink at the start of `text`; 0 if there is none. */
 size_t slack_read_permalink(const char *text, struct slack_permalink *out);
 
+/* Returns the host of the API if `origin` is one of Slack's own; otherwise NULL. */
+const char *slack_api_host(const char *origin);
+
 /* In rising order. */
 enum slack_trust {
     SLACK_FOREIGN, /* it gets no request */

@@ -64,6 +64,7 @@ struct source {
     uint64_t held_bytes;
     struct buf people;         /* pointers to struct source_person */
     struct buf conversations;  /* pointers to struct conversation */
+    struct buf emoji;          /* struct source_emoji */
     struct buf strings;        /* pointers to what reader_keep() has returned */
     json_t *person_keys;       /* key -> index */
     json_t *conversation_keys; /* key -> index */

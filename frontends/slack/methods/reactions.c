@@ -6,10 +6,14 @@
 #include "slack/send.h"
 #include "slack/target.h"
 
+#include <stdio.h>
+
 #define NAME_BYTES_MAX 128
 
 struct reacting {
     char client_message_id[SLACK_MESSAGE_ID_BYTES];
+    char custom[NAME_BYTES_MAX + 3]; /* ":name:"; empty for a standard emoji */
+    slack_step *after_lookup;
     struct slack_messages messages;
 };
 
@@ -28,6 +32,49 @@ static struct bytes emoji_of(const struct slack_call *call)
     }
     const struct bytes emoji = markup_find_emoji(name);
     return emoji.size > 0 ? emoji : markup_guess_emoji(name);
+}
+
+static void on_custom(struct slack_call *call)
+{
+    struct reacting *reacting = slack_state(call, &reacting_kind);
+    const Raftogram__V1__ListEmojiResponse *page = call->exchange.response;
+    if (page == NULL && !client_has_reason(&call->exchange.status, "ACCOUNTS_DISABLED")) {
+        slack_fail_status(call);
+        return;
+    }
+    if (page != NULL && page->n_emoji > 0) {
+        (void)snprintf(reacting->custom, sizeof(reacting->custom), ":%s:", page->emoji[0]->name);
+    }
+    reacting->after_lookup(call);
+}
+
+/* A custom name takes precedence over a guess, such as "thumbs-up". */
+static void find_custom(struct slack_call *call, slack_step *next)
+{
+    struct reacting *reacting = slack_state(call, &reacting_kind);
+    const char *given = slack_text(call, "name");
+    if (reacting == NULL) {
+        slack_ok(call);
+        return;
+    }
+    if (strlen(given) > NAME_BYTES_MAX || markup_find_emoji(bytes_of_text(given)).size > 0) {
+        next(call);
+        return;
+    }
+    given += given[0] == ':';
+    char *name = unconst(slack_copy(call, (struct bytes){given, strcspn(given, ":")}));
+    Raftogram__V1__ListEmojiRequest request = RAFTOGRAM__V1__LIST_EMOJI_REQUEST__INIT;
+    request.names = &name;
+    request.n_names = 1;
+    reacting->after_lookup = next;
+    slack_try(call, DISPATCH_LIST_EMOJI, &request.base, on_custom);
+}
+
+/* After find_custom(). Empty if no emoji has the name. */
+static struct bytes payload_of(struct slack_call *call)
+{
+    const struct reacting *reacting = slack_state(call, &reacting_kind);
+    return reacting->custom[0] != '\0' ? bytes_of_text(reacting->custom) : emoji_of(call);
 }
 
 /* ---- reactions.add ---- */
@@ -61,11 +108,7 @@ static void send_reaction(struct slack_call *call)
 {
     const struct slack_place *place = slack_target(call);
     struct reacting *reacting = slack_state(call, &reacting_kind);
-    if (reacting == NULL) {
-        slack_ok(call);
-        return;
-    }
-    const struct bytes emoji = emoji_of(call);
+    const struct bytes emoji = payload_of(call);
     slack_new_message_id(reacting->client_message_id);
     Raftogram__V1__SendMessageRequest request = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
     request.channel_id = place->channel->channel_id;
@@ -76,13 +119,18 @@ static void send_reaction(struct slack_call *call)
     slack_request(call, DISPATCH_SEND_MESSAGE, &request.base, on_added);
 }
 
+static void add_known(struct slack_call *call)
+{
+    if (payload_of(call).size > 0) {
+        slack_find_item(call, send_reaction);
+    } else {
+        slack_fail(call, "invalid_name", "no emoji has this name");
+    }
+}
+
 static void add(struct slack_call *call)
 {
-    if (emoji_of(call).size == 0) {
-        slack_fail(call, "invalid_name", "no emoji has this name, and there are no custom ones");
-    } else {
-        slack_find_item(call, send_reaction);
-    }
+    find_custom(call, add_known);
 }
 
 /* ---- reactions.remove ---- */
@@ -95,7 +143,7 @@ static bool is_to_remove(struct slack_call *call, const Raftogram__V1__StoredMes
         return false;
     }
     const struct bytes payload = {entry->payload.data, entry->payload.len};
-    return bytes_equal(payload, emoji_of(call)) ||
+    return bytes_equal(payload, payload_of(call)) ||
            json_equal(slack_hold(call, slack_reaction_json(payload)), slack_json(call, "name"));
 }
 
@@ -127,7 +175,7 @@ static void on_related(struct slack_call *call)
         }
     }
     if (!page->has_more) {
-        slack_fail(call, emoji_of(call).size > 0 ? "no_reaction" : "invalid_name", NULL);
+        slack_fail(call, payload_of(call).size > 0 ? "no_reaction" : "invalid_name", NULL);
     } else if (slack_count_page(call)) {
         read_related(call, page->next_page_token);
     }
@@ -149,9 +197,14 @@ static void find_own(struct slack_call *call)
     read_related(call, "");
 }
 
-static void remove_reaction(struct slack_call *call)
+static void find_message(struct slack_call *call)
 {
     slack_find_item(call, find_own);
+}
+
+static void remove_reaction(struct slack_call *call)
+{
+    find_custom(call, find_message);
 }
 
 /* ---- reactions.get ---- */

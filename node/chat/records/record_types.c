@@ -24,6 +24,7 @@ extern const struct record_type *const guest_records[];
 extern const struct record_type *const trash_records[];
 extern const struct record_type *const move_records[];
 extern const struct record_type *const organization_records[];
+extern const struct record_type *const emoji_records[];
 extern const struct record_type *const admin_event_records[];
 extern const struct record_type *const mail_records[];
 extern const struct record_type *const notification_records[];
@@ -42,7 +43,7 @@ static const struct record_type *const *const features[] = {
     group_records,         guest_records,       trash_records,     move_records,
     organization_records,  admin_event_records, mail_records,      notification_records,
     second_factor_records, app_records,         slack_records,     ticket_records,
-    interaction_records,   address_records,     scheduled_records,
+    interaction_records,   address_records,     scheduled_records, emoji_records,
 };
 
 const struct record_type *record_type_at(size_t index)

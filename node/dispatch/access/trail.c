@@ -57,7 +57,11 @@ static struct bytes find_target(const ProtobufCMessage *message)
             return bytes_of_text(*text);
         }
     }
-    return (struct bytes){0};
+    /* Other names, such as a private channel's, do not belong in the log. */
+    const bool is_of_emoji =
+        message->descriptor == &raftogram__v1__set_emoji_request__descriptor ||
+        message->descriptor == &raftogram__v1__delete_emoji_request__descriptor;
+    return is_of_emoji ? bytes_of_text(*fields_find_text(message, "name")) : (struct bytes){0};
 }
 
 static const char *result_of(const struct work *work)

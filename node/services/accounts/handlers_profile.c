@@ -1,11 +1,11 @@
 /* What people say about themselves: SetProfile, SetStatus, SetAvatar and GetAvatar. */
 #include "base/errors.h"
+#include "base/image.h"
 #include "base/text_file.h"
 #include "base/unconst.h"
 #include "dispatch/handler.h"
 #include "services/accounts/account_calls.h"
 #include "services/accounts/avatar_name.h"
-#include "services/accounts/image.h"
 #include "services/guests/guests.h"
 
 #include <stdio.h>
@@ -49,7 +49,7 @@ static const char *find_image_problem(struct bytes data)
         return "must be at most 64 KiB";
     }
     const struct image image = image_describe(data);
-    if (image.content_type == NULL) {
+    if (image.content_type == NULL || strcmp(image.content_type, "image/gif") == 0) {
         return "must be a PNG, JPEG or WebP file";
     }
     return image.width > AVATAR_PIXELS_MAX || image.height > AVATAR_PIXELS_MAX

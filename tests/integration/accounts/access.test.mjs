@@ -51,6 +51,10 @@ const TABLE = {
     ReadReplies: { right: 'read', request: { channelId: 'a', targetSequences: [1] }, on: unary },
     SearchMessages: { right: 'read', request: { channelId: 'a', query: 'x' }, on: unary },
     SetCommands: { right: 'users', request: { botId: 'nobody' }, on: unary },
+    SetEmoji: { right: 'users', request: { name: 'ours', aliasOf: 'tada' }, on: unary }, // or an account
+    DeleteEmoji: { right: 'users', request: { name: 'ours' }, on: unary },
+    ListEmoji: { right: null, request: {}, on: unary },
+    GetEmoji: { right: null, request: { name: 'ours' }, on: unary },
     ListCommands: { right: null, request: {}, on: unary },
     RunCommand: { right: 'send', request: { channelId: 'a', name: 'x' }, on: unary },
     PressButton: { right: 'read', request: { channelId: 'a', sequence: 1, actionId: 'x' }, on: unary },

@@ -179,7 +179,7 @@ const SLACK_FROM_LIST = ['conversations.info', 'conversations.open', 'conversati
 const SLACK_OF_APP = ['chat.postEphemeral', 'files.completeUploadExternal', 'conversations.create', 'apps.connections.open'];
 const SOCKET_EVENTS = { MESSAGE: 'message', CHANGE: 'message_changed', DELETION: 'message_deleted', REACTION: 'reaction_added',
   REMOVED_REACTION: 'reaction_removed', MENTION: 'app_mention', COMMAND: 'slash_commands', PRESS: 'interactive' };
-const SLACK_UNRELATED = 'api.test auth.test team.info bots.info users.list users.info users.lookupByEmail files.getUploadURLExternal'.split(' ');
+const SLACK_UNRELATED = 'api.test auth.test emoji.list team.info bots.info users.list users.info users.lookupByEmail files.getUploadURLExternal'.split(' ');
 
 // The same for IRC. `$` is the channel, and MSGID is one of its messages.
 const EVER = 'timestamp=2000-01-01T00:00:00.000Z timestamp=2999-01-01T00:00:00.000Z 50';
@@ -244,6 +244,7 @@ const UNRELATED = `Status TransferLeadership Compact ListKeys Backup Verify AddM
   CreateToken ListTokens RevokeToken Propose Read Discover ListFileUsage DeleteUserFiles MoveFiles OwnFiles VerifyFiles
   SetPreference ListPreferences GetPushKey RegisterPush UnregisterPush TestPush ImportUser SetNotifications GetNotifications StopMail
   RequestPasswordReset SetEmail ConfirmEmail TestMail GetMailStatus
+  SetEmoji DeleteEmoji ListEmoji GetEmoji
   BeginTotp ConfirmTotp RemoveTotp SetCommands ListCommands
   SetGuest SetGroup DeleteGroup ListGroups SetOrganization GetOrganization GetLogo`.split(/\s+/);
 
@@ -252,7 +253,7 @@ const ROUTES = {
   '/debug/status': 'page', '/health': 'page', '/hooks/': 'protocol', '/livez': 'page', '/login/callback': 'page',
   '/login/connect': 'page', '/login/oidc': 'page', '/mcp': 'protocol', '/metrics': 'page', '/openapi.json': 'page', '/readyz': 'page',
   '/share-target': 'page', '/status': 'page', '/unsubscribe': 'page',
-  '/v1/avatars/': 'protocol', '/v1/events': 'protocol', '/v1/files': 'protocol', '/v1/logo/': 'protocol', '/ws': 'protocol',
+  '/v1/avatars/': 'protocol', '/v1/emoji/': 'protocol', '/v1/events': 'protocol', '/v1/files': 'protocol', '/v1/logo/': 'protocol', '/ws': 'protocol',
 };
 
 const registry = createFileRegistry(fromBinary(FileDescriptorSetSchema, readFileSync(join(BUILD, 'proto/gen/descriptors.bin'))));

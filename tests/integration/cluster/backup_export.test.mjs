@@ -51,6 +51,8 @@ mail: {url: "smtp://127.0.0.1:${relay.address().port}", from: chat@example.com}`
   await assert.rejects(team.grpc(node, ann, 'SetEmail', { email: 'ann@example.com', password: PASSWORD }), /MAIL_FAILED/);
   await until('the failure', async () => (await team.call(team.root, 'GetMailStatus')).failures.length > 0);
   await team.call(team.root, 'SetOrganization', { name: 'Fernwick', logo: Buffer.from(PNG, 'base64') });
+  for (const name of ['ours', 'gone']) await team.call(ann, 'SetEmoji', { name, image: Buffer.from(PNG, 'base64') });
+  await team.call(ann, 'DeleteEmoji', { name: 'gone' });
   await team.call(ann, 'CreateChannel', { channelId: 'old' });
   await team.call(ann, 'SetChannelPolicy', { channelId: 'old', policy: { posting: 'RESTRICTED', posterIds: ['bob'] } });
   await team.call(ann, 'TrashChannel', { channelId: 'old' });

@@ -123,6 +123,10 @@ async function populate() {
   ids.factor = await enableTotp((method, request) => call('fay', method, request));
   await call('root', 'SetOrganization', { name: 'the lost organization' });
   for (const name of ['lost', 'kept']) {
+    await call('root', 'SetEmoji', { name, image: Buffer.from(`GIF89a\x01\0\x01\0\0\0\0;the ${name} emoji`).toString('base64') });
+    await call('root', 'SetEmoji', { name: `${name}2`, aliasOf: name });
+  }
+  for (const name of ['lost', 'kept']) {
     await call('root', 'CreateBot', { userId: `${name}-app` });
     await call('root', 'SetCommands', { botId: `${name}-app`, commands: [{ name, description: `the ${name} command` }] });
   }
@@ -328,6 +332,14 @@ test('a damaged account keeps its second factor, and takes a reset invite', asyn
   assert.equal((await call('root', 'GetUsers', { userIds: ['fay'] })).users[0].hasSecondFactor, true);
   await call('root', 'SetDisabled', { userId: 'fay', isDisabled: false });
   await call('root', 'CreateInvite', { userId: 'fay' });
+});
+
+test('an emoji with a damaged image is left out with its aliases, and can be added again', async () => {
+  damage('the lost emoji', { width: 2 });
+  assert.match(await salvage(), /emoji image.*: left out/);
+  await restore();
+  assert.deepEqual((await call('root', 'ListEmoji')).emoji.map(({ name }) => name), ['kept', 'kept2']);
+  await call('root', 'SetEmoji', { name: 'lost', aliasOf: 'kept' });
 });
 
 test('a damaged name of the organization is left out, and admin events go on after the restore', async () => {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { slackId, tsOf } from '../lib/slack.mjs';
 import {
-  PAYLOAD_BYTES, base64, largeChannels, largeMessages, people, privateChannels, publicChannel, quotes, send, times,
+  PAYLOAD_BYTES, base64, largeChannels, largeMessages, manyEmoji, people, privateChannels, publicChannel, quotes, send, times,
 } from './states.mjs';
 
 const CALLS = 49;
@@ -75,6 +75,7 @@ const listOfLargeChannels = (method) => async (member) => {
 export const SLACK_CASES = {
   'api.test': async () => ({ request: { list: times(40_000, () => ({})) }, check: isOk, calls: CALLS }),
   'auth.test': constant,
+  'emoji.list': (member) => manyEmoji(member).then(constant),
   'team.info': constant,
   'bots.info': async () => ({ request: { bot: 'nobody' }, check: ({ error }) => error === 'bot_not_found', calls: CALLS }),
   'chat.postMessage': onOwnMessages(largeContent),

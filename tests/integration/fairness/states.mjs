@@ -54,6 +54,12 @@ export const people = shared(async (admin) => {
 });
 
 /** More members of groups than one response lists. */
+export const largeEmoji = () => base64(Buffer.concat([Buffer.from(avatar(), 'base64'), randomBytes(192 << 10)]));
+
+export const manyEmoji = shared(async (admin) => {
+  await admin.callAll('SetEmoji', times(2000, (i) => ({ name: `many${i}`.padEnd(62, '_'), aliasOf: 'tada' })));
+});
+
 export const largeGroups = shared(async (admin) => {
   const memberIds = await people(admin);
   const groupIds = times(16, (i) => `group${i}`);

@@ -5,7 +5,7 @@ import { SlackSocket } from '../lib/slack_socket.mjs';
 import { enableTotp } from '../lib/totp.mjs';
 import {
   PAYLOAD_BYTES, avatar, base64, channelOfNotices, controls, device, devices, followedThread, incomingHooks, largeChannels,
-  largeGroups, largeMessages, listeners, longId, longThread, longUrl, mention, ownMentions, people, privateChannels, publicChannel, quotes,
+  largeEmoji, largeGroups, largeMessages, listeners, longId, longThread, longUrl, manyEmoji, mention, ownMentions, people, privateChannels, publicChannel, quotes,
   send, times, tokens, upload, words,
 } from './states.mjs';
 import { MIB, Person } from './workspace.mjs';
@@ -131,6 +131,20 @@ const accounts = {
   async GetAvatar(member) {
     await member.call('SetAvatar', { image: avatar() });
     return { request: { userId: member.userId }, check: isOver(1 / 16) };
+  },
+  SetEmoji: async () => ({ request: (i) => ({ name: `set${i}`, image: largeEmoji() }), calls: SLOW_CALLS }),
+  async DeleteEmoji(member) {
+    await member.call('SetEmoji', { name: 'doomed', image: largeEmoji() });
+    await member.callAll('SetEmoji', times(99, (i) => ({ name: `doomed${i}`, aliasOf: 'doomed' })));
+    return { request: { name: 'doomed' }, mayFail: ['NOT_FOUND'] };
+  },
+  async ListEmoji(member) {
+    await manyEmoji(member);
+    return { request: { query: '_', limit: 1000 }, calls: LARGE_CALLS, check: ({ hasMore }) => hasMore };
+  },
+  async GetEmoji(member) {
+    await member.call('SetEmoji', { name: 'largest', image: largeEmoji() });
+    return { request: { name: 'largest' }, check: isOver(1 / 4) };
   },
   GetOrganization: constant,
   async GetLogo(member) {

@@ -29,3 +29,10 @@ export function sizeOf(bytes) {
   while (bytes[at + 1] !== 0xc0) at += 2 + bytes.readUInt16BE(at + 2);
   return [bytes.readUInt16BE(at + 7), bytes.readUInt16BE(at + 5)];
 }
+
+/** One pixel that blinks in red and blue. The second frame can lie outside the canvas. */
+export function blinkingGif(left = 0) {
+  const frame = (x, code) => `21f904000a000000 2c${Buffer.from(Uint16Array.of(x).buffer).toString('hex')}00000100010000 0202${code}0100`;
+  const loop = `21ff0b${Buffer.from('NETSCAPE2.0').toString('hex')}0301000000`;
+  return Buffer.from(`474946383961 01000100800000 ff00000000ff ${loop} ${frame(0, '44')} ${frame(left, '4c')} 3b`.replaceAll(' ', ''), 'hex');
+}

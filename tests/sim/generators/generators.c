@@ -7,6 +7,7 @@ extern const struct generator apps_generator;
 extern const struct generator attention_generator;
 extern const struct generator channels_generator;
 extern const struct generator cluster_generator;
+extern const struct generator emoji_generator;
 extern const struct generator erasure_generator;
 extern const struct generator guests_generator;
 extern const struct generator groups_generator;
@@ -27,29 +28,17 @@ extern const struct generator slack_generator;
 extern const struct generator trash_generator;
 
 const struct generator *const team_generators[] = {
-    &accounts_generator,
-    &admin_events_generator,
-    &attention_generator,
-    &channels_generator,
-    &cluster_generator,
-    &erasure_generator,
-    &guests_generator,
-    &groups_generator,
-    &import_generator,
-    &mail_generator,
-    &make_private_generator,
-    &messages_generator,
-    &organization_generator,
-    &notifications_generator,
-    &policy_generator,
-    &preferences_generator,
-    &push_generator,
-    &renewal_generator,
-    &second_factor_generator,
-    &shares_generator,
-    &trash_generator,
-    &apps_generator,
-    &slack_generator,
-    &invites_generator,
-    NULL,
+    &accounts_generator,      &admin_events_generator,
+    &attention_generator,     &channels_generator,
+    &cluster_generator,       &emoji_generator,
+    &erasure_generator,       &guests_generator,
+    &groups_generator,        &import_generator,
+    &mail_generator,          &make_private_generator,
+    &messages_generator,      &organization_generator,
+    &notifications_generator, &policy_generator,
+    &preferences_generator,   &push_generator,
+    &renewal_generator,       &second_factor_generator,
+    &shares_generator,        &trash_generator,
+    &apps_generator,          &slack_generator,
+    &invites_generator,       NULL,
 };

@@ -120,6 +120,7 @@ static struct command example(enum command_kind kind)
     case COMMAND_GUEST:
     case COMMAND_GROUP:
     case COMMAND_ORGANIZATION:
+    case COMMAND_EMOJI:
     case COMMAND_RENEWAL:
     case COMMAND_SECOND_FACTOR:
     case COMMAND_MAIL:

@@ -187,6 +187,11 @@ static const struct method_case {
     {DISPATCH_RUN_COMMAND, "{\"channelId\":\"a\",\"name\":\"x\"}", AUTH_SEND},
     {DISPATCH_PRESS_BUTTON, "{\"channelId\":\"a\",\"sequence\":1,\"actionId\":\"x\"}", AUTH_READ},
     {DISPATCH_GET_INTERACTION, "{\"channelId\":\"a\",\"sequence\":1}", AUTH_READ},
+    {DISPATCH_SET_EMOJI, "{\"name\":\"ours\",\"aliasOf\":\"tada\"}",
+     AUTH_USERS}, /* or an account */
+    {DISPATCH_DELETE_EMOJI, "{\"name\":\"ours\"}", AUTH_USERS},
+    {DISPATCH_LIST_EMOJI, "{}", 0},
+    {DISPATCH_GET_EMOJI, "{}", 0},
 };
 
 /* ---- the fixture: roles by name, and callers who have one ---- */

@@ -1,5 +1,5 @@
-/* The headers of PNG (RFC 2083), JPEG (ITU-T T.81, B.2) and WebP (RFC 9649). */
-#include "services/accounts/image.h"
+/* The headers of PNG (RFC 2083), GIF89a, JPEG (ITU-T T.81, B.2) and WebP (RFC 9649). */
+#include "base/image.h"
 
 #include <string.h>
 
@@ -69,10 +69,47 @@ static struct image describe_webp(struct bytes data)
     return image;
 }
 
+static size_t gif_palette_bytes(uint8_t flags)
+{
+    return (flags & 0x80) != 0 ? (size_t)6 << (flags & 7) : 0;
+}
+
+/* Browsers enlarge the canvas for a frame that exceeds it, so every frame counts. */
+static struct image describe_gif(struct bytes data)
+{
+    enum { HEADER_BYTES = 13, FRAME_BYTES = 10, EXTENSION = 0x21, FRAME = 0x2c, TRAILER = 0x3b };
+    const uint8_t *bytes = data.data;
+    if (data.size < HEADER_BYTES) {
+        return (struct image){.content_type = "image/gif"};
+    }
+    struct image image = {"image/gif", load_u16(bytes + 6), load_u16(bytes + 8)};
+    for (size_t at = HEADER_BYTES + gif_palette_bytes(bytes[10]);
+         at + FRAME_BYTES <= data.size && bytes[at] != TRAILER; at++) {
+        if (bytes[at] == FRAME) {
+            const uint32_t right = (uint32_t)load_u16(bytes + at + 1) + load_u16(bytes + at + 5);
+            const uint32_t bottom = (uint32_t)load_u16(bytes + at + 3) + load_u16(bytes + at + 7);
+            image.width = right > image.width ? right : image.width;
+            image.height = bottom > image.height ? bottom : image.height;
+            at += FRAME_BYTES + gif_palette_bytes(bytes[at + 9]) + 1;
+        } else if (bytes[at] == EXTENSION) {
+            at += 2;
+        } else {
+            continue;
+        }
+        while (at < data.size && bytes[at] != 0) {
+            at += (size_t)1 + bytes[at];
+        }
+    }
+    return image;
+}
+
 struct image image_describe(struct bytes data)
 {
     if (has_at(data, 0, "\x89PNG\r\n\x1a\n")) {
         return describe_png(data);
+    }
+    if (has_at(data, 0, "GIF87a") || has_at(data, 0, "GIF89a")) {
+        return describe_gif(data);
     }
     if (has_at(data, 0, "\xff\xd8\xff")) {
         return describe_jpeg(data);
