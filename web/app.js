@@ -28,6 +28,7 @@ import { OfflineCopy } from './offline/offline_copy.js';
 import { loadSession } from './accounts/session.js';
 import { onDemand } from './lib/on_demand.js';
 import { organization } from './organization/organization.js';
+import { customEmoji } from './markup/emoji_element.js';
 import { Outbox } from './compose/outbox.js';
 import { OutboxView } from './compose/outbox_view.js';
 import { People } from './people/people.js';
@@ -82,6 +83,7 @@ const health = new ClusterHealth({ client, mayAsk: () => tab.isIdentified && log
 
 directory.start(client);
 organization.start(client);
+customEmoji.use = onDemand(() => import('./emoji/custom_emoji.js'), { isOptional: true });
 startAttachments(client);
 const accounts = new AccountControls({ client, login, unsentCount: () => outbox.unsentCount + actions.deferredCount, onProfileChange: () => people.renamed() });
 const admin = new AdminControls({

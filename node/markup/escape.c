@@ -16,7 +16,7 @@
 #define MARK_COUNT 4
 #define SIGNS "*_~\\(-+>.)/#" /* those of all plain text */
 #define WIDE_AT "＠"
-#define SHORT_CODE_BYTES_MAX 60
+#define SHORT_CODE_BYTES_MAX 62
 #define NAME_BYTES_MAX 100
 #define BARE_ADDRESS_BYTES_MAX 2000
 #define HOST_PART_BYTES_MAX 63
@@ -423,8 +423,33 @@ static bool begins_block(const struct line *line, const char *at)
            (*at == '#' && at[strspn(at, "#")] == ' ') || strncmp(at, "~~~", 3) == 0;
 }
 
+static bool is_of_name(const struct line *line, const char *at)
+{
+    return *at == '_' ? is_plain(line, at)
+                      : is_one_of(*at, "abcdefghijklmnopqrstuvwxyz0123456789+-");
+}
+
+/* The web UI takes a custom emoji whole, and an escape would break its name. */
+static bool is_in_short_code(const struct line *line, const char *at)
+{
+    const char *first = at;
+    const char *end = at;
+    while (end - first < SHORT_CODE_BYTES_MAX && is_of_name(line, first - 1)) {
+        first--;
+    }
+    while (end - first < SHORT_CODE_BYTES_MAX && is_of_name(line, end)) {
+        end++;
+    }
+    return first[-1] == ':' && is_blank(first[-2]) && *end == ':' &&
+           (is_blank(end[1]) || is_one_of(end[1], ".,!?"));
+}
+
 static void write_plain_marks(struct line *line, const char *at, const char *end)
 {
+    if (*at == '_' && is_in_short_code(line, at)) {
+        buf_append(line->out, at, (size_t)(end - at));
+        return;
+    }
     const size_t i = index_of(*at);
     const bool is_apart = *at == '*' && end - at == 1 && !line->has_single_star; /* from "**" */
     const bool may_pair = line->has_pair[i] || (line->has_mark[i] && !is_apart);

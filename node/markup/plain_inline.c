@@ -18,7 +18,7 @@
 
 #define LINK_BYTES_MAX 8192
 #define LABEL_BYTES_MAX 2000
-#define EMOJI_CODE_BYTES_MAX 60
+#define EMOJI_CODE_BYTES_MAX 62
 #define EMOJI_BEFORE_BYTES_MAX 200
 #define ID_BYTES_MAX 100
 #define LOWER_CASE "abcdefghijklmnopqrstuvwxyz"
@@ -561,8 +561,8 @@ static const char *take_emoji(struct line *line, const char *at)
         (before == ':' ? follows_codes(line, at) : !is_word(before) && !is_in(before, "/\\"));
     const struct bytes emoji =
         is_code ? markup_find_emoji((struct bytes){at + 1, size}) : (struct bytes){0};
-    if (emoji.size == 0) {
-        return copy(line, at, 1);
+    if (emoji.size == 0) { /* the underscores of a custom name are no marks */
+        return copy(line, at, is_code && size > 0 ? size + 2 : 1);
     }
     buf_append(line->out, emoji.data, emoji.size);
     return at + size + 2;

@@ -22,7 +22,7 @@ LAYERS = [
     {"backups"},
     {"cluster", "files", "markup", "people", "push"},
     {"admin_events", "groups", "guests", "mail", "make_private", "notifications", "organization", "policy",
-     "offline", "renewal", "second_factor", "trash"},
+     "emoji", "offline", "renewal", "second_factor", "trash"},
     {"messages"},
     {"compose", "search", "share"},
     {"accounts"},

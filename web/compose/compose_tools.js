@@ -52,7 +52,8 @@ export class ComposeTools {
     const emoji = this.#button('Emoji', '.', icon('emoji'), async () => {
       const { selectionStart: start, selectionEnd: end, value } = field;
       const text = await pickEmoji(emoji);
-      if (text && field.value === value) replaceIn(field, { start, end, text });
+      const gap = /\S/.test(value[start - 1] ?? '') ? ' ' : ''; // within a word, a short code is only text
+      if (text && field.value === value) replaceIn(field, { start, end, text: text[0] === ':' ? `${gap}${text} ` : text });
     });
     emoji.id = 'emoji-button';
     emoji.setAttribute('aria-haspopup', 'dialog');

@@ -5,6 +5,7 @@ import { isOfInputMethod } from '../lib/composition.js';
 import { directory } from '../people/directory.js';
 import { byId, make } from '../lib/dom.js';
 import { begunShortCode, catalog, shortCodeAt } from '../markup/emoji.js';
+import { customEmoji, withCustomEmoji } from '../markup/emoji_element.js';
 import { groupSummary } from '../groups/group_mentions.js';
 import { groups } from '../groups/known_groups.js';
 import { replaceIn } from '../lib/replacement.js';
@@ -33,6 +34,7 @@ export class Suggestions {
   #begun = null; // {sign, text, at}
   #items = []; // {text, note, emoji}
   #chosen = 0;
+  #emojiFinder;
   #found = { word: null, channels: [], timer: 0 }; // by the cluster, among the channels that are not listed
 
   constructor({ client, channels, conversations, timeline, person, commandsOf }) {
@@ -70,6 +72,12 @@ export class Suggestions {
     this.#begun = begunCommand(before) ?? begunShortCode(before) ?? (this.#channels.wantsJoined() ? begunStoredReference : begunReference)(before);
     if (this.#begun?.sign !== '@') this.#mentionable.reset();
     if (this.#begun?.sign === ':' && catalog.groups.size === 0) catalog.load().then(() => this.#refresh());
+    if (this.#begun?.sign === ':' && !this.#emojiFinder) {
+      customEmoji.use?.(({ Finder }) => {
+        this.#emojiFinder ??= new Finder(() => this.#refresh());
+        this.#refresh();
+      });
+    }
     this.#items = this.#begun ? this.#find(this.#begun) : [];
     this.#chosen = 0;
     this.#render();
@@ -102,11 +110,18 @@ export class Suggestions {
 
   #find({ sign, text }) {
     if (sign === '/') return this.#commandsOf(text, () => this.#refresh()).map(({ name, takes, about, botId }) => ({ text: name, takes, note: about, botId }));
-    if (sign === ':') {
-      return catalog.search(text).slice(0, SHOWN_MAX)
-        .map(({ text: emoji, codes }) => ({ text: `:${codes.find((code) => code.startsWith(text)) ?? codes[0]}:`, note: '', emoji }));
-    }
+    if (sign === ':') return this.#emoji(text);
     return (sign === '@' ? this.#people(text) : this.#channelsOf(text)).slice(0, SHOWN_MAX);
+  }
+
+  // A whole name comes first, and then those that begin alike. Neither kind takes all rows from the other.
+  #emoji(begun) {
+    const standard = catalog.search(begun).slice(0, SHOWN_MAX)
+      .map(({ text: emoji, codes }) => ({ text: `:${codes.find((code) => code.startsWith(begun)) ?? codes[0]}:`, note: '', emoji }));
+    const custom = (this.#emojiFinder?.find(begun, SHOWN_MAX) ?? []).slice(0, Math.max(SHOWN_MAX / 2, SHOWN_MAX - standard.length))
+      .map((text) => ({ text, note: '', emoji: text }));
+    const rank = ({ text, emoji }) => (text === `:${begun}:` || emoji === catalog.get(begun.toLowerCase())?.text ? 0 : text.startsWith(`:${begun}`) ? 1 : 2);
+    return [...standard.slice(0, SHOWN_MAX - custom.length), ...custom].sort((a, b) => rank(a) - rank(b));
   }
 
   #people(begun) {
@@ -153,7 +168,7 @@ export class Suggestions {
     this.#list.hidden = this.#items.length === 0;
     this.#list.replaceChildren(...this.#items.map(({ text, takes, note, emoji, botId }, i) =>
       make('li', { id: `suggestion-${i}`, role: 'option', 'aria-selected': String(i === this.#chosen) },
-        isPerson(text) ? avatar(text) : make('span', { class: 'suggestion-sign', 'aria-hidden': 'true' }, emoji ?? sign),
+        isPerson(text) ? avatar(text) : make('span', { class: 'suggestion-sign', 'aria-hidden': 'true' }, ...withCustomEmoji(emoji ?? sign)),
         isPerson(text) ? nameElement(text) : make('bdi', {}, text, takes ? make('i', {}, ` ${takes}`) : null),
         note ? make('bdi', { class: 'suggestion-note' }, note) : null,
         botId ? make('span', { class: 'suggestion-bot' }, nameElement(botId)) : null)));

@@ -21,7 +21,7 @@ export const UNHELD = { ...CALL_OPTIONS, isUnheld: true };
 const PROVEN_MS = 250; // a response that recent stands in for the probe
 const PAUSE_MS = 1000;
 const OF_BOTS = ['RunCommand', 'PressButton']; // their ids make them repeatable
-const IRREVERSIBLE = ['EraseUser', 'PurgeChannel', 'DeleteChannel', 'MakeChannelPrivate', 'FinalizeUpgrade'];
+const IRREVERSIBLE = ['EraseUser', 'PurgeChannel', 'DeleteChannel', 'DeleteEmoji', 'MakeChannelPrivate', 'FinalizeUpgrade'];
 const ANONYMOUS = ['Login', 'Register', 'RequestPasswordReset', 'ConfirmEmail'];
 
 /** By method. */
@@ -45,6 +45,7 @@ export const LABELS = new Map(Object.entries({
   'Changing a webhook': 'CreateIncomingHook CreateOutgoingHook AdoptHook DeleteHook',
   'Setting up a bot': 'CreateBot SetCommands',
   'Changing a group': 'SetGroup DeleteGroup',
+  'Changing an emoji': 'SetEmoji DeleteEmoji',
   'Changing the organization': 'SetOrganization',
   'Taking a backup': 'TakeBackup',
   'Finalizing the upgrade': 'FinalizeUpgrade',

@@ -3,7 +3,7 @@
 //
 // node/services/attention/mention_text.c must find the same code and escapes.
 import { referenceAt, storedMentionAt } from '../references.js';
-import { catalog, shortCodeAt } from './emoji.js';
+import { shortCodeAt } from './emoji.js';
 import { addressAt, bracketedAt, labelledAt } from './links.js';
 
 /**
@@ -184,7 +184,7 @@ function reference(state) {
 /** @type {Rule} */
 function emoji(state) {
   const code = state.src[state.pos] === ':' ? shortCodeAt(state.src, state.pos) : null;
-  return code !== null && (catalog.groups.size === 0 || catalog.get(code) !== undefined) && takeToken(state, 'emoji', code.length + 2, { content: code });
+  return code !== null && takeToken(state, 'emoji', code.length + 2, { content: code });
 }
 
 /**

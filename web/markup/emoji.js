@@ -12,11 +12,11 @@ import { download } from '../lib/download.js';
  * @property {string[]} tones its five skin tones, or none
  */
 
-const CODE = /:([a-z0-9_+-]{1,60}):(?![\p{L}\p{N}])/uy;
+const CODE = /:([a-z0-9_+-]{1,62}):(?![\p{L}\p{N}])/uy;
 const CODES_BEFORE = /(?:^|[^\w:])(?::[a-z0-9_+-]+:)+$/;
 const BEFORE_MAX = 200; // UTF-16 units
-const BEGUN = /(?<![\p{L}\p{N}:/\\]):([a-z0-9+][a-z0-9_+-]{1,59})$/iu;
-const CODE_OR_VERBATIM = /\\[\\`]|```[^]*?(?:```|(?![^]))|^~~~[^]*?^~~~|``.+?``|`[^`\n]+`|(?:https?:\/\/|www\.)\S+|:[a-z0-9_+-]{1,60}:/gmu;
+const BEGUN = /(?<![\p{L}\p{N}:/\\]):([a-z0-9+][a-z0-9_+-]{1,61})$/iu;
+const CODE_OR_VERBATIM = /\\[\\`]|```[^]*?(?:```|(?![^]))|^~~~[^]*?^~~~|``.+?``|`[^`\n]+`|(?:https?:\/\/|www\.)\S+|:[a-z0-9_+-]{1,62}:/gmu;
 
 /** @param {string} text */
 const wordsOf = (text) => ` ${text.toLowerCase().normalize('NFD').replace(/\p{M}/gu, '').replace(/[\s_:,-]+/gu, ' ').trim()}`;

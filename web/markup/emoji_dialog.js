@@ -2,11 +2,15 @@
 import { isOfInputMethod } from '../lib/composition.js';
 import { icon, make, setText } from '../lib/dom.js';
 import { catalog } from './emoji.js';
+import { customEmoji, withCustomEmoji } from './emoji_element.js';
 
 /** @typedef {import('./emoji.js').Emoji} Emoji */
 
 const COLUMNS = 8; // as in emoji_dialog.css
 const RECENT_MAX = 16;
+const CUSTOM_STEP = 64;
+const CUSTOM_MAX = 960; // the others are found by their names
+const MORE = '…';
 const MARGIN_PX = 8;
 const USUAL = ['👍', '❤️', '😂', '🎉', '😮', '😢', '👀', '✅'];
 const TONES = ['✋', '✋🏻', '✋🏼', '✋🏽', '✋🏾', '✋🏿'];
@@ -49,10 +53,13 @@ function fontTest() {
   };
 }
 
+/** @param {string} text */
+const labelOf = (text) => (text === MORE ? 'Show more' : text[0] === ':' ? text : catalog.get(text)?.label);
+
 export class Picker {
   #field = make('input', {
     type: 'text', 'aria-label': 'Search emoji', placeholder: 'Search emoji',
-    'aria-controls': 'emoji-list', autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false', maxlength: '60',
+    'aria-controls': 'emoji-list', autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false', maxlength: '64',
   });
   #tone = make('select', { 'aria-label': 'Skin tone', title: 'Skin tone' },
     ...TONES.map((text, i) => make('option', { 'aria-label': TONE_NAMES[i] }, text)));
@@ -60,16 +67,24 @@ export class Picker {
   #tabs = make('div', { class: 'emoji-tabs', role: 'group', 'aria-label': 'Categories' });
   #list = make('div', { class: 'emoji-list', id: 'emoji-list', role: 'group', 'aria-label': 'Emoji', tabindex: '0' });
   #note = make('p', { class: 'emoji-note' });
+  #manage = make('button', { type: 'button', class: 'text-button', title: 'Add or delete custom emoji', hidden: '' }, 'Add or delete');
   #status = make('p', { class: 'emoji-status', role: 'status' });
   /** @type {HTMLDialogElement} */
   #dialog = make('dialog', { id: 'emoji-dialog', class: 'emoji-dialog', 'aria-label': 'Choose an emoji' },
-    make('div', { class: 'emoji-head' }, this.#field, this.#tone, this.#close), this.#tabs, this.#status, this.#list, this.#note);
+    make('div', { class: 'emoji-head' }, this.#field, this.#tone, this.#close), this.#tabs, this.#status, this.#list,
+    make('div', { class: 'emoji-foot' }, this.#note, this.#manage));
   /** @type {HTMLElement[][]} the options as they are laid out */
   #rows = [];
   /** @type {HTMLElement | undefined} */
   #chosen;
   #isDrawn = fontTest();
   #onDone;
+  /** @type {import('./emoji_element.js').CustomEmoji | undefined} */
+  #custom;
+  /** @type {import('../emoji/custom_emoji.js').Finder | undefined} */
+  #finder;
+  #customCount = CUSTOM_STEP;
+  #shown = ''; // the sections
 
   /**
    * @param {Element} anchor
@@ -90,6 +105,15 @@ export class Picker {
     this.#dialog.addEventListener('click', ({ target }) => { if (target === this.#dialog) this.#end(null); });
     this.#dialog.addEventListener('close', () => this.#end(null));
     this.#show(anchor.getBoundingClientRect());
+    this.#manage.addEventListener('click', () => {
+      this.#end(null);
+      this.#custom?.openManager();
+    });
+    customEmoji.use?.((custom) => {
+      this.#custom = custom;
+      this.#finder = new custom.Finder(() => this.#refresh());
+      this.#refresh();
+    });
   }
 
   /** @param {DOMRect} anchor */
@@ -109,9 +133,19 @@ export class Picker {
       setText(this.#status, 'The other emoji could not be loaded. Try again later.');
       return;
     }
-    const id = this.#chosen?.id; // the arrows may have moved meanwhile
+    this.#shown = '';
+    this.#refresh();
+  }
+
+  // More has become known. The selection stays, since Enter may be on its way.
+  #refresh() {
+    this.#manage.hidden = !this.#finder?.mayManage;
+    if (!this.#dialog.open || String(this.#sections()) === this.#shown) return;
+    const keyOf = (/** @type {HTMLElement | undefined} */ option) => `${option?.parentElement?.getAttribute('aria-label')} ${option?.dataset.text}`;
+    const [key, { scrollTop }] = [keyOf(this.#chosen), this.#list];
     this.#render();
-    this.#choose(this.#rows.flat().find((option) => option.id === id) ?? this.#chosen);
+    this.#choose(this.#rows.flat().find((option) => keyOf(option) === key) ?? this.#chosen);
+    this.#list.scrollTop = scrollTop;
   }
 
   /** @param {KeyboardEvent[]} keys that were pressed before the picker was there */
@@ -131,26 +165,32 @@ export class Picker {
   #sections() {
     const textsOf = (/** @type {Emoji[]} */ all) => all.map(({ text, tones }) => tones[this.#tone.selectedIndex - 1] ?? text);
     const query = this.#field.value.trim();
-    if (query !== '') return [['Results', textsOf(catalog.search(query))]];
+    const custom = this.#finder?.find(query, this.#customCount + 1) ?? [];
+    if (custom.length > this.#customCount) custom.splice(this.#customCount - 1, 2, ...this.#customCount < CUSTOM_MAX ? [MORE] : []);
+    if (query !== '') return [['Results', [...new Set([...custom.filter((code) => code === `:${query}:`), ...textsOf(catalog.search(query)), ...custom])]]];
     /** @type {[string, string[]][]} */
     const groups = [...catalog.groups].map(([name, all]) => [name, textsOf(all.filter(this.#isDrawn))]);
-    return [['Recently used', readChoices().recent], ...groups];
+    const recent = readChoices().recent.filter((text) => text[0] !== ':' || this.#custom?.known(text.slice(1, -1)) !== null);
+    return [['Recently used', recent.length > 0 ? recent : USUAL], ['Custom', custom], ...groups];
   }
 
   #render() {
-    const sections = this.#sections().filter(([, texts]) => texts.length > 0);
+    const all = this.#sections();
+    this.#shown = String(all);
+    const sections = all.filter(([, texts]) => texts.length > 0);
     this.#rows = [];
     this.#list.replaceChildren(...sections.map(([name, texts], section) => {
       // The first section repeats emoji of the others, so its buttons have other names: the emoji themselves.
       const naming = section === 0 ? 'title' : 'aria-label';
-      const options = texts.map((text, i) =>
-        make('button', { type: 'button', tabindex: '-1', id: `emoji-${section}-${i}`, [naming]: catalog.get(text)?.label }, text));
+      const options = texts.map((text, i) => make('button', {
+        type: 'button', tabindex: '-1', id: `emoji-${section}-${i}`, 'data-text': text, [text === MORE ? 'aria-label' : naming]: labelOf(text),
+      }, ...withCustomEmoji(text)));
       for (let i = 0; i < options.length; i += COLUMNS) this.#rows.push(options.slice(i, i + COLUMNS));
       const group = make('div', { role: 'group', 'aria-label': name }, ...options);
       group.style.setProperty('--rows', String(Math.ceil(options.length / COLUMNS)));
       return group;
     }));
-    this.#tabs.replaceChildren(...sections.length < 2 ? [] : sections.map(([name, [first]], i) => this.#tab(name, i === 0 ? icon('clock') : first, i)));
+    this.#tabs.replaceChildren(...sections.length < 2 ? [] : sections.map(([name, [first]], i) => this.#tab(name, i === 0 ? icon('clock') : first[0] === ':' ? icon('star') : first, i)));
     this.#list.hidden = sections.length === 0;
     this.#list.scrollTop = 0;
     if (catalog.groups.size > 0) setText(this.#status, sections.length === 0 ? 'No emoji matches.' : '');
@@ -183,8 +223,9 @@ export class Picker {
       if (option) part.setAttribute('aria-activedescendant', option.id);
       else part.removeAttribute('aria-activedescendant');
     }
-    const emoji = catalog.get(option?.textContent ?? '');
-    this.#note.replaceChildren(...emoji ? [make('b', {}, emoji.label), ` :${emoji.codes[0]}:`] : []);
+    const text = option?.dataset.text ?? '';
+    const emoji = catalog.get(text);
+    this.#note.replaceChildren(make('b', {}, labelOf(text)), emoji ? ` :${emoji.codes[0]}:` : '');
   }
 
   /** @param {KeyboardEvent} event */
@@ -212,8 +253,15 @@ export class Picker {
 
   /** @param {HTMLElement | null} option */
   #take(option) {
-    const text = option?.textContent;
+    const text = option?.dataset.text;
     if (!text) return;
+    if (text === MORE) {
+      this.#customCount += CUSTOM_STEP;
+      this.#choose(/** @type {HTMLElement} */ (option.previousElementSibling));
+      this.#list.focus();
+      this.#refresh();
+      return;
+    }
     keepChoices({ recent: [...new Set([text, ...readChoices().recent])].slice(0, RECENT_MAX) });
     this.#end(text);
   }

@@ -2,6 +2,7 @@
 // HTML, so no text can do more than look different.
 import { make } from '../lib/dom.js';
 import { catalog } from './emoji.js';
+import { emojiElement } from './emoji_element.js';
 import { Parser } from './parser.js';
 import { imported } from '../lib/download.js';
 
@@ -37,16 +38,6 @@ function codeBlock({ content, info: language }) {
 
 /** @param {string} code */
 const emojiText = (code) => catalog.get(code)?.text ?? `:${code}:`;
-
-/**
- * Programs send short codes too. One stays text until the emoji have loaded.
- * @param {string} code
- */
-function emojiElement(code) {
-  const element = make('span', { title: `:${code}:` }, emojiText(code));
-  if (catalog.groups.size === 0) catalog.load().then(() => { element.textContent = emojiText(code); });
-  return element;
-}
 
 /** @type {(token: Token) => [name: string, attributes: Record<string, string | null>]} */
 function elementOf({ type, tag, info }) {

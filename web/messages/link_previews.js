@@ -1,6 +1,7 @@
 // Previews of links to messages of this chat. The page reads the message as the user, so nothing is stored with the link.
 // A message that the user may not read has no preview, like one that is deleted or never existed.
 import { make } from '../lib/dom.js';
+import { withCustomEmoji } from '../markup/emoji_element.js';
 import { fullTime } from '../lib/format.js';
 import { Story, authorOf, isPlain } from '../lib/story.js';
 import { labelOf } from '../people/channel_names.js';
@@ -201,5 +202,5 @@ function cardElement({ href, authorId, unixMs, label, words }) {
   return make('a', { class: 'link-preview', href },
     make('span', { class: 'link-preview-head' }, avatar(authorId), nameElement(authorId, { className: 'quote-author' }), ' ',
       make('span', { class: 'link-preview-place', title: fullTime(new Date(unixMs)) }, make('bdi', {}, label), ` · ${dayAndTime(unixMs)}`)), ' ',
-    make('span', { class: 'link-preview-words', dir: 'auto' }, words));
+    make('span', { class: 'link-preview-words', dir: 'auto' }, ...withCustomEmoji(words)));
 }

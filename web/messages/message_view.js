@@ -3,7 +3,8 @@ import { payloadBytes } from '../raftogram.js';
 import { attachmentsElement } from '../files/attachments.js';
 import { hasDirectionControls, withoutControls } from '../lib/bidi.js';
 import { directory } from '../people/directory.js';
-import { icon, make, perFrame, setText } from '../lib/dom.js';
+import { icon, make, perFrame } from '../lib/dom.js';
+import { withCustomEmoji } from '../markup/emoji_element.js';
 import { filesExcerpt } from '../files/file_words.js';
 import { byteCount, clockTime, dayName, dayNumber, fullTime, plural } from '../lib/format.js';
 import { groupMention } from '../groups/group_mentions.js';
@@ -140,14 +141,15 @@ const quotes = new WeakMap(); // the element with a quote's words -> the quote
 // The names in an excerpt may load after it is drawn.
 afterChange(() => directory.version, perFrame(() => {
   for (const element of document.querySelectorAll('.quote > bdi:last-child')) {
-    if (quotes.has(element)) setText(element, quoteWords(quotes.get(element)));
+    const words = quotes.has(element) && quoteWords(quotes.get(element));
+    if (words && words !== element.textContent) element.replaceChildren(...withCustomEmoji(words));
   }
 }));
 
 // What a reply is about: a link to it, with its beginning.
 function quoteOf(quote, words) {
   const { link, view, isThread } = quote;
-  const excerpt = make('bdi', {}, words);
+  const excerpt = make('bdi', {}, ...withCustomEmoji(words));
   if (words.includes('@') || view?.editorId || view?.message.senderId) quotes.set(excerpt, quote);
   const author = view && !view.isDeleted && !isThread ? nameElement(authorOf(view.message), { className: 'quote-author' }) : null;
   return make('a', { class: 'quote', href: link }, isThread ? 'In a thread:' : author, ' ', excerpt);

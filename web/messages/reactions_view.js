@@ -2,6 +2,7 @@
 import { withVisibleControls } from '../lib/bidi.js';
 import { directory } from '../people/directory.js';
 import { make, perFrame, setText } from '../lib/dom.js';
+import { withCustomEmoji } from '../markup/emoji_element.js';
 import { speakerText } from '../people/names.js';
 import { afterChange } from '../store/effects.js';
 
@@ -26,7 +27,7 @@ afterChange(() => directory.version, perFrame(() => document.querySelectorAll('b
 
 /** @param {string} text */
 const makeButton = (text) => make('button', { type: 'button', class: 'reaction', 'data-reaction': text },
-  make('bdi', {}, withVisibleControls(text)), ' ', make('span'));
+  make('bdi', {}, ...withCustomEmoji(withVisibleControls(text))), ' ', make('span'));
 
 /**
  * Changes only the buttons that differ, so the others keep their place and the focus.

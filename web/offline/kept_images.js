@@ -1,5 +1,5 @@
-// The previews and pictures of the offline copy. One is kept only while a kept message or account has it, because only
-// those are checked against the cluster.
+// The previews and pictures of the offline copy. One is kept only while a kept message, account or emoji has it,
+// because only those are checked against the cluster.
 import { keepPreviewsIn, prefetchPreview } from '../files/previews.js';
 import { keepPicturesIn } from '../people/pictures.js';
 import { slices, tab } from '../store/state.js';
@@ -13,6 +13,8 @@ const PREFETCH_AFTER_MS = 2000; // what is on the screen goes first
 
 /** @param {import('./tail.js').Tail} tail The newest first. */
 const imagesOf = (tail) => allOf(tail).flatMap(({ files }) => files ?? []).filter(({ contentType }) => /^image\//i.test(contentType)).reverse();
+
+const pictureUrls = () => [...slices.users.values().flatMap((user) => user?.avatarUrl || []), ...slices.emoji.values().flatMap((emoji) => emoji?.url || [])];
 
 export class KeptImages {
   #tails;
@@ -47,7 +49,7 @@ export class KeptImages {
 
   /** @param {'preview' | 'picture'} kind */
   #namesOf(kind) {
-    const names = kind === 'preview' ? this.#tails.all.flatMap(imagesOf).map(({ fileId }) => fileId) : slices.users.values().flatMap((user) => user?.avatarUrl || []);
+    const names = kind === 'preview' ? this.#tails.all.flatMap(imagesOf).map(({ fileId }) => fileId) : pictureUrls();
     return names.slice(0, IMAGES_MAX);
   }
 

@@ -18,6 +18,8 @@ let storage;
 /** @param {PictureStorage} given of the offline copy */
 export function keepPicturesIn(given) { storage = given; }
 
+export const pictureStorage = () => storage;
+
 /** @param {string} userId */
 function drop(userId) {
   URL.revokeObjectURL(entries.get(userId)?.url ?? '');

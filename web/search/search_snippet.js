@@ -1,5 +1,6 @@
 // The text of a hit around its first match, with the matches marked and the mentioned people named.
 import { make } from '../lib/dom.js';
+import { withCustomEmoji } from '../markup/emoji_element.js';
 import { plainText } from '../markup/markdown.js';
 import { mentionText } from '../people/names.js';
 import { storedMentionAt } from '../references.js';
@@ -64,8 +65,8 @@ export function snippetNodes(text, phrases, mentioned) {
   for (const { from, to, isMarked, userId } of spansOf(text, ranges, mentioned)) {
     if (from < at || from >= end) continue;
     const node = userId ? make('bdi', { class: 'hit-mention', 'data-mention': userId }, mentionText(userId)) : text.slice(from, Math.min(to, end));
-    nodes.push(text.slice(at, from), isMarked ? make('mark', {}, node) : node);
+    nodes.push(...withCustomEmoji(text.slice(at, from)), isMarked ? make('mark', {}, node) : node);
     at = Math.min(to, end);
   }
-  return [...nodes, text.slice(at, end), end < text.length ? '…' : ''];
+  return [...nodes, ...withCustomEmoji(text.slice(at, end)), end < text.length ? '…' : ''];
 }

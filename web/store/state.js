@@ -36,6 +36,8 @@ export const slices = {
   users: store.map({ name: 'users', isPersisted: true }),
   /** @type {Slice<import('../groups/known_groups.js').Group>} */
   groups: store.map({ name: 'groups', isPersisted: true }),
+  /** @type {Slice<{url: string, aliasOf: string} | null>} Custom ones. null: there is none of this name */
+  emoji: store.map({ name: 'emoji', isPersisted: true }),
   /** @type {Slice<{sequences: number[], tag: string}>} Of the sidebar's channels that were opened. */
   pins: store.map({ name: 'pins', isPersisted: true }),
   /** @type {Slice<number>} Of the values that lib/memory.js keeps in the browser. */

@@ -42,7 +42,7 @@ test('the usual marks are shown', () => {
     '```js\nlet a = `*b*`;\n```': '<div><span>js</span><pre><code>let a = `*b*`;</code></pre></div>',
     'see [the `docs`](https://a.example/b_(c)).': 'see <a><bdi>the <code>docs</code></bdi> <span>a.example</span></a>.',
     '[@ann](http://a.example:81/)': '<a><bdi>@ann</bdi> <span>a.example:81</span></a>',
-    ':tada::+1: `:tada:` :nothing_at_all: 10:100:3 a::b::c': '<span>🎉</span><span>👍</span> <code>:tada:</code> :nothing_at_all: 10:100:3 a::b::c',
+    ':tada::+1: `:tada:` :nothing_at_all: 10:100:3 a::b::c': '<span>🎉</span><span>👍</span> <code>:tada:</code> <short-code>:nothing_at_all:</short-code> 10:100:3 a::b::c',
     '| a | b |\n|---|--:|\n| *1* | x \\| y |\n2 | 3 | 4\nend':
       '<div><table><thead><tr><th>a</th><th>b</th></tr></thead><tbody><tr><td><em>1</em></td><td>x | y</td></tr><tr><td>2</td><td>3 | 4</td></tr></tbody></table></div>end',
   });

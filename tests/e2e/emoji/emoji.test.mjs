@@ -1,0 +1,88 @@
+// Custom emoji in messages, reactions, the picker and the message box.
+// Long: the quick tests have no time left for it.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { test } from 'node:test';
+import { blackPng, blinkingGif, png } from '../../integration/lib/images.mjs';
+import { findings } from '../lib/axe.mjs';
+import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
+
+const scene = office();
+const add = (name, content) => scene.root.call('SetEmoji', { name, ...typeof content === 'string' ? { aliasOf: content } : { image: content.toString('base64') } }, RETRY);
+const image = (page, within, name) => page.locator(`${within} img[alt=":${name}:"]`).first();
+const returnTo = (page) => page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
+
+test('a page loads only what it shows, in its final place, and follows changes and reduced motion', async () => {
+  const long = '_'.repeat(62);
+  await add('partyparrot', blinkingGif());
+  await Promise.all([add(long, 'partyparrot'), add('hi', 'wave_medium_dark_skin_tone')]);
+  await scene.root.send({ channelId: 'general', text: 'hello' });
+  const page = await scene.open(scene.ann, '#general');
+  const calls = [];
+  const release = await interceptCalls(page, (request) => request.method.endsWith('Emoji') && calls.push(request) === 2);
+  await see(page, '#messages', 'hello');
+  assert.deepEqual(calls, []);
+
+  const { sequence } = await scene.root.send({ channelId: 'general', text: ':partyparrot: **go** `:partyparrot:` :later: :hi:' });
+  await see(page, '#messages', '👋🏾');
+  const place = await page.locator('#messages strong').boundingBox();
+  while (calls.length < 2) await page.evaluate(() => new Promise(requestAnimationFrame));
+  assert.deepEqual(calls.slice(0, 2).map(({ params }) => params), [{ names: ['partyparrot', 'later', 'hi'] }, { name: 'partyparrot' }]);
+  release(calls[1]);
+  const moving = await image(page, '#messages', 'partyparrot').getAttribute('src');
+  assert.deepEqual(await page.locator('#messages strong').boundingBox(), place);
+  assert.equal(await page.locator('#messages .text img').count(), 1);
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+  await page.locator(`#messages .text img:not([src="${moving}"])`).waitFor();
+
+  await scene.ann.send({ channelId: 'general', kind: 'REACTION', targetSequence: sequence, text: `:${long}:` });
+  await image(page, '.reaction', long).waitFor();
+  await add('later', blackPng(8, 8));
+  await scene.root.call('DeleteEmoji', { name: long }, RETRY);
+  await returnTo(page);
+  await image(page, '#messages', 'later').waitFor();
+  await page.locator('.reaction', { hasText: `:${long}:` }).click();
+  await page.locator('.reaction').waitFor({ state: 'detached' });
+});
+
+test('a member adds a large picture, finds it among many, and deletes it after a question', async () => {
+  for (let i = 0; i < 70; i++) await add(`a-logo${i}`, 'tada');
+  const page = await scene.open(scene.bob, '#general');
+  await page.click('#emoji-button');
+  await press(page, 'Show more', '#emoji-list');
+  await page.getByRole('button', { name: ':a-logo9:' }).waitFor();
+  await press(page, 'Add or delete');
+  const choose = (name, buffer) => page.setInputFiles('#emoji-file', { name, mimeType: 'image/png', buffer });
+  await choose('big.gif', Buffer.concat([blinkingGif()], 300000));
+  await see(page, '#emoji-form', 'This animation is too large');
+  await choose('Logó.PNG', png(600, 300, () => randomBytes(2400)));
+  await press(page, 'Add emoji');
+  await see(page, '#emoji-form', ':logo: was added');
+  await page.getByLabel('Search custom emoji').fill('a-logo9');
+  await see(page, '#emoji-manager', /(?<!\d)1 name/);
+  assert.equal(await page.locator('#emoji-rows .icon-button').count(), 0);
+  assert.deepEqual(await findings(page, '#emoji-manager'), []);
+  await press(page, 'Close', '#emoji-manager');
+
+  await page.fill('#composer-text', ':logo');
+  await image(page, '#suggestion-0', 'logo').waitFor();
+  await page.keyboard.press('Enter');
+  await page.keyboard.type('and');
+  await page.click('#emoji-button');
+  await page.getByLabel('Search emoji').fill('logo');
+  await page.keyboard.press('Enter');
+  assert.equal(await page.inputValue('#composer-text'), ':logo: and :logo: ');
+  await page.press('#composer-text', 'Enter');
+  assert.equal(await image(page, '#messages', 'logo').evaluate((element) => element.decode().then(() => element.naturalWidth)), 128);
+
+  await page.click('#emoji-button');
+  await press(page, 'Add or delete');
+  await press(page, 'Show more', '#emoji-manager');
+  await press(page, 'Delete :logo:');
+  await press(page, 'Delete', '#confirm-dialog');
+  await see(page, '#messages', ':logo: and :logo:');
+  await press(page, 'Close', '#emoji-manager');
+  await page.click('#emoji-button');
+  await page.locator('#emoji-list button').first().waitFor();
+  assert.equal(await page.locator('#emoji-list [data-text=":logo:"]').count(), 0);
+});
