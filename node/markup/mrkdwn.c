@@ -466,14 +466,28 @@ static const char *take_toned_emoji(struct span span, const char *at, struct buf
     return end;
 }
 
-/* Returns the next sign that may be markup. Those in a bare address are not. */
+/* Returns the last colon of a short code that begins a word at `at`; otherwise the next byte. */
+static const char *skip_short_code(struct span span, const char *at)
+{
+    const char *end = at + 1;
+    if (*at != ':' || (at > span.begin && !isspace((unsigned char)at[-1]))) {
+        return end;
+    }
+    while (is_one_of(end, span.end, "abcdefghijklmnopqrstuvwxyz0123456789_+-")) {
+        end++;
+    }
+    return is_one_of(end, span.end, ":") ? end : at + 1;
+}
+
+/* Returns the next sign that may be markup. Those in a bare address or a short code are not. */
 static const char *find_sign(struct span span, const char *at)
 {
     const char *end;
     while ((at = find(at, span.end, "<`*~_\n:\xe2")) < span.end &&
            (*at == ':' ? find_toned_emoji(span, at, &end).size == 0
                        : *at == MARKUP_JOINER[0] && !is_joiner(span, at))) {
-        at = begins_with(at, span.end, "://") ? find(at, span.end, " \t\n<`") : at + 1;
+        at = begins_with(at, span.end, "://") ? find(at, span.end, " \t\n<`")
+                                              : skip_short_code(span, at);
     }
     return at;
 }

@@ -61,6 +61,7 @@ export function snippetNodes(text, phrases, mentioned) {
   const ranges = matchesIn(text, phrases);
   let at = text.length > SNIPPET_MAX ? cutNear(text, (ranges[0]?.[0] ?? 0) - LEAD_MAX) : 0;
   const end = cutNear(text, at + SNIPPET_MAX);
+  /** @type {(Node | string)[]} */
   const nodes = at > 0 ? ['…'] : [];
   for (const { from, to, isMarked, userId } of spansOf(text, ranges, mentioned)) {
     if (from < at || from >= end) continue;

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
+import { until } from '../../integration/lib/cluster.mjs';
 import { blackPng, blinkingGif, png } from '../../integration/lib/images.mjs';
 import { findings } from '../lib/axe.mjs';
 import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
@@ -12,12 +13,13 @@ const add = (name, content) => scene.root.call('SetEmoji', { name, ...typeof con
 const image = (page, within, name) => page.locator(`${within} img[alt=":${name}:"]`).first();
 const returnTo = (page) => page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
 
-test('a page loads only what it shows, in its final place, and follows changes and reduced motion', async () => {
+test('a page loads only what it shows, in its final place, and follows changes and reduced motion, and keeps them', async () => {
   const long = '_'.repeat(62);
   await add('partyparrot', blinkingGif());
   await Promise.all([add(long, 'partyparrot'), add('hi', 'wave_medium_dark_skin_tone')]);
   await scene.root.send({ channelId: 'general', text: 'hello' });
   const page = await scene.open(scene.ann, '#general');
+  await page.emulateMedia({ reducedMotion: 'no-preference' });
   const calls = [];
   const release = await interceptCalls(page, (request) => request.method.endsWith('Emoji') && calls.push(request) === 2);
   await see(page, '#messages', 'hello');
@@ -26,7 +28,7 @@ test('a page loads only what it shows, in its final place, and follows changes a
   const { sequence } = await scene.root.send({ channelId: 'general', text: ':partyparrot: **go** `:partyparrot:` :later: :hi:' });
   await see(page, '#messages', '👋🏾');
   const place = await page.locator('#messages strong').boundingBox();
-  while (calls.length < 2) await page.evaluate(() => new Promise(requestAnimationFrame));
+  await until('the download', () => calls.length >= 2);
   assert.deepEqual(calls.slice(0, 2).map(({ params }) => params), [{ names: ['partyparrot', 'later', 'hi'] }, { name: 'partyparrot' }]);
   release(calls[1]);
   const moving = await image(page, '#messages', 'partyparrot').getAttribute('src');
@@ -43,11 +45,21 @@ test('a page loads only what it shows, in its final place, and follows changes a
   await image(page, '#messages', 'later').waitFor();
   await page.locator('.reaction', { hasText: `:${long}:` }).click();
   await page.locator('.reaction').waitFor({ state: 'detached' });
+
+  await until('the offline copy', () => page.evaluate(async () => {
+    const { vault } = (await window.importApp()).copy;
+    const [state, tail] = await Promise.all([vault.get('state', ''), vault.get('tail', 'general')]);
+    return /emoji\/later/.test(JSON.stringify(state)) && /:later:/.test(JSON.stringify(tail));
+  }), { every: 250 });
+  await page.routeWebSocket(/\/ws$/, (socket) => socket.close());
+  await page.reload();
+  await image(page, '#messages', 'partyparrot').waitFor();
 });
 
 test('a member adds a large picture, finds it among many, and deletes it after a question', async () => {
   for (let i = 0; i < 70; i++) await add(`a-logo${i}`, 'tada');
   const page = await scene.open(scene.bob, '#general');
+  await page.emulateMedia({ reducedMotion: 'no-preference' });
   await page.click('#emoji-button');
   await press(page, 'Show more', '#emoji-list');
   await page.getByRole('button', { name: ':a-logo9:' }).waitFor();

@@ -247,6 +247,7 @@ test('a name is mentioned by the rule of the cluster', () => {
 
 const ATTRIBUTES = {
   a: ['href', 'target', 'rel', 'class'], code: [], div: ['class', 'tabindex'], span: ['class', 'title'], pre: ['tabindex', 'dir'], button: ['type', 'class', 'data-copies'],
+  'short-code': ['data-emoji', 'title'],
   h3: [], h4: [], h5: [], h6: [], strong: [], em: [], s: [], blockquote: [], ul: [], ol: [], li: ['value'], bdi: [], table: [], thead: [], tbody: [], tr: [], th: ['class'], td: ['class'],
 };
 const MARKS = /^[`*_~<>#\\+\-.)\d\s\u202d\u202e\u2060]$/;
