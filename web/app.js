@@ -16,6 +16,7 @@ import { Conversations } from './channels/conversations.js';
 import { Departures } from './channels/departures.js';
 import { Details } from './channels/details.js';
 import { directory } from './people/directory.js';
+import { DraftList } from './drafts/draft_list.js';
 import { byId, closeOnBackdrop, setText } from './lib/dom.js';
 import { explain } from './lib/format.js';
 import { groups } from './groups/known_groups.js';
@@ -167,7 +168,7 @@ const channels = new Channels({
 const apps = new Apps({ client, channels, timeline });
 const conversations = new Conversations({ client, login, channels, goTo });
 const attention = new Attention({
-  client, login, channels, conversations, timeline, goTo, onTheme: setTheme, openTrash: () => trash.open(),
+  client, login, channels, conversations, timeline, goTo, onTheme: setTheme, openTrash: () => trash.open(), editInBox: () => composer.drafts?.edit,
 });
 threads.areApart = () => attention.isOn;
 references.channelIdOf = (word) => channels.idOf(word);
@@ -218,10 +219,12 @@ const withGroupCard = onDemand(() => import('./groups/group_card.js'), { sheet: 
 const withPreviews = onDemand(() => import('./messages/link_previews.js'), { sheet: new URL('./messages/link_previews.css', import.meta.url), isOptional: true });
 let previews = null;
 timeline.rows.preview = (box) => withPreviews(({ LinkPreviews }) => {
-  previews ??= new LinkPreviews({ client, channels, timeline });
+  previews ??= new LinkPreviews({ client, channels, timeline, tails: copy.tails });
   previews.show(box);
 });
-new MessageActions({ timeline, composer, change, onFlag: (flag, sequence) => attention.toggle(flag, sequence) }); // eslint-disable-line no-new
+const forwardSheets = ['./lib/dialogs.css', './attention/attention.css', './forward/forward.css'].map((path) => new URL(path, import.meta.url));
+const withForward = onDemand(() => import('./forward/forward_dialog.js'), { sheet: forwardSheets });
+new MessageActions({ timeline, composer, change, onForward: forward, onFlag: (flag, sequence) => attention.toggle(flag, sequence) }); // eslint-disable-line no-new
 // Not on demand: people open it when the node that serves these files has failed.
 const panel = new ClusterPanel({ client, getToken: login.getPeerToken });
 
@@ -347,6 +350,11 @@ function send(message) {
   return true;
 }
 
+function forward(subject) {
+  if (person.name) whileLoading(withForward, 'Forward to', ({ openForward }, typed) => openForward(parts, subject, send, typed));
+  else person.ask(() => forward(subject));
+}
+
 // Resolves the names in an entry of the outbox, and reports those that notify nobody.
 async function addressMessage(entry, text) {
   if (!attention.isOn) return {};
@@ -451,6 +459,7 @@ for (const start of [startNavigation, startOpenChannel, startTitle, startCluster
 afterChange(() => tab.connection.shown, () => outboxView.render());
 timeline.addEventListener('messages', ({ detail }) => { if (detail.some(({ isImported }) => isImported)) channels.suspectImport(); });
 timeline.addEventListener('change', () => outbox.dropShown());
+new DraftList(parts); // eslint-disable-line no-new
 watchVersion(client);
 watchShares(composer);
 followViewport();

@@ -28,6 +28,7 @@ LAYERS = [
     {"accounts"},
     {"apps", "channels"},
     {"admin", "attention"},
+    {"drafts", "forward"},
     {"shell"},
 ]
 LEVELS = {part: level for level, parts in enumerate(LAYERS) for part in parts}

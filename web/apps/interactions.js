@@ -4,7 +4,7 @@
 import { newClientMessageId } from '../raftogram.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { memory } from '../lib/memory.js';
-import { threadInAddress } from '../messages/message_rows.js';
+import { messageBox } from '../messages/message_rows.js';
 import { authorOf } from '../lib/story.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
@@ -116,7 +116,7 @@ export class Interactions {
       isAnsweredInChannel: false,
       ...failed,
       ...what,
-      thread: isOpen ? threadInAddress() : 0,
+      thread: isOpen ? messageBox.thread : 0,
       unixMs: Date.now(),
       state: 'sending',
     };

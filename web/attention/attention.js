@@ -2,6 +2,7 @@
 // This file has their state and their buttons; panels and dialogs load on demand. Without an account, or until all
 // nodes are upgraded, `isOn` is false: the sidebar then lists every channel, and settings stay in the browser.
 import { isPassing } from '../raftogram.js';
+import { commandIn } from '../compose/commands.js';
 import { part, setText } from '../lib/dom.js';
 import { explain, plural } from '../lib/format.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
@@ -24,6 +25,7 @@ import { actions } from '../store/actions.js';
  * @property {(channelId: string, options?: {replace?: boolean}) => void} goTo
  * @property {(theme: string) => void} onTheme
  * @property {() => void} openTrash
+ * @property {() => import('../compose/drafts.js').Edit | undefined} editInBox
  */
 
 const sheet = ['../lib/dialogs.css', '../search/search_panel.css', './attention.css'].map((path) => new URL(path, import.meta.url));
@@ -70,6 +72,8 @@ export class Attention {
     on('join-button', () => this.#joinOpen());
     const field = /** @type {HTMLTextAreaElement} */ (part('composer-text'));
     field.addEventListener('input', () => this.#warn(field.value));
+    field.addEventListener('replace', () => (field.value ? this.#warn(field.value) : this.#warnings?.emptied()));
+    afterChange(() => [tab.isConnected, this.#channel], () => this.#warnings?.refresh(this.#channel));
     const refresh = () => { if (!document.hidden) this.refresh(); };
     client.on('hello', () => this.refresh());
     document.addEventListener('visibilitychange', refresh);
@@ -78,6 +82,7 @@ export class Attention {
     watch(() => this.#channel?.channelId, () => {
       place.pins = new Set(slices.pins.get(this.#channel?.channelId ?? '')?.sequences);
       this.#warnings?.clear();
+      this.#warn(field.value);
       this.#loadPins();
     });
     follow(() => this.#show());
@@ -296,12 +301,22 @@ export class Attention {
   }
 
   /** @param {string} text */
-  #warn(text) {
-    if (!this.isOn || !(this.#warnings || /[@＠]/.test(text))) return;
+  #warn(text, isSent = false) {
+    if (memory.subject === '' || !(this.#warnings || /[@＠]|#\S{1,800}\/\d/.test(text))) return;
     withWarnings(({ MentionWarnings }) => {
-      this.#warnings ??= new MentionWarnings(this);
-      this.#warnings.check(text, this.#channel);
+      const field = /** @type {HTMLTextAreaElement} */ (part('composer-text'));
+      if (!this.#warnings) {
+        this.#warnings = new MentionWarnings(this, field, 'mention');
+        part('compose').prepend(...this.#warnings.elements);
+      }
+      const now = isSent ? text : field.value; // the part may have taken a while
+      this.#warnings.check({ text: commandIn(now)?.command?.run ? '' : now, channel: this.#channel, edit: this.parts.editInBox(), isSent });
     });
+  }
+
+  /** @param {Channel | undefined} channel Whether a mention of everyone needs a confirmation there. */
+  asksAboutEveryone(channel) {
+    return this.isOn && channel !== undefined && (channel.joinedCount ?? 0) >= MANY && this.parts.conversations.allows('mention_everyone', channel.channelId);
   }
 
   /**
@@ -314,8 +329,7 @@ export class Attention {
     const isAgreed = text === this.#agreed;
     this.#agreed = '';
     const count = this.#channel?.joinedCount ?? 0;
-    if (!this.isOn || count < MANY || isAgreed || !/[@＠](channel|here|all|everyone)/i.test(text)) return false;
-    if (!this.parts.conversations.allows('mention_everyone', this.#channel?.channelId ?? '')) return false;
+    if (!this.asksAboutEveryone(this.#channel) || isAgreed || !/[@＠](channel|here|all|everyone)/i.test(text)) return false;
     withWarnings(async ({ isEveryoneAgreed }) => {
       if (!await isEveryoneAgreed(text, count, original)) return;
       this.#agreed = text;
@@ -326,7 +340,7 @@ export class Attention {
 
   /** @param {{text: string, inThread?: boolean}} message */
   sent({ text, inThread }) {
-    this.#warn(text);
+    this.#warn(text, true);
     if (this.#isPreview && !inThread) this.#joinOpen(); // or the user would miss the answers
   }
 }

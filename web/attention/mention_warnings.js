@@ -1,22 +1,21 @@
-// Warns the writer of a mention that reaches nobody, or very many people. The cluster decides what a text mentions;
-// this follows its rule.
-import { textBefore } from '../channels/read_marks.js';
-import { commandIn } from '../compose/commands.js';
-import { typedMentions } from '../compose/typed_mentions.js';
+// Warns the writer of a mention or a message link that will not reach somebody, and of a mention of very many people.
 import { confirmed } from '../lib/confirm.js';
-import { make, part } from '../lib/dom.js';
+import { make } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
-import { addMembers, isGuest } from '../guests/guests.js';
+import { addMembers } from '../guests/guests.js';
 import { markedNodes } from '../markup/markdown.js';
-import { directory } from '../people/directory.js';
 import { nameText } from '../people/names.js';
-import { refusalOf } from '../policy/rules.js';
 import { replaceIn } from '../lib/replacement.js';
+import { Unreached } from './unreached.js';
+import { NAMED_MAX, sentenceOf } from './warning_words.js';
 
 /** @typedef {import('./attention.js').Channel} Channel */
+/** @typedef {import('./unreached.js').Finding} Finding */
+/** @typedef {import('./unreached.js').Writing} Writing */
 
-const TYPING_PAUSE_MS = 400;
-const CHECKED_MAX = 20; // people in one text
+const CHECK_EVERY_MS = 400;
+const NAME_PAUSE_MS = 1500; // after it, a name at the caret is no longer being typed
+const FRESH_MS = 10000; // of the cluster's responses
 
 /** @param {string} text */
 function mentionsEveryone(text) {
@@ -30,20 +29,6 @@ function mentionsEveryone(text) {
   return isEveryone;
 }
 
-const field = () => /** @type {HTMLTextAreaElement} */ (part('composer-text'));
-
-/**
- * Offers the people whom a mention may mean.
- * @param {import('../compose/typed_mentions.js').Mention} mention
- */
-function doubtLine({ at, typed, candidates = [] }) {
-  const choices = candidates.map((userId) => button(nameText(userId), () => {
-    if (field().value.startsWith(typed, at)) replaceIn(field(), { start: at, end: at + typed.length, text: `@${userId}` });
-    field().setSelectionRange(field().value.length, field().value.length);
-  }, 'text-button'));
-  return make('p', {}, make('bdi', {}, typed), ` will notify nobody. ${choices.length > 0 ? 'Did you mean:' : 'No one with that name was found.'}`, ...choices.flatMap((choice) => [' ', choice]));
-}
-
 /**
  * @param {string} text
  * @param {number} count of those who have joined
@@ -55,100 +40,150 @@ export const isEveryoneAgreed = async (text, count, original) => !mentionsEveryo
   action: 'Send to everybody',
 });
 
+/** The warnings above one text field. */
 export class MentionWarnings {
   #attention;
-  #element = make('div', { class: 'mention-warning', id: 'mention-warning', role: 'status' });
+  #field;
+  /** @type {HTMLElement} */
+  #people;
+  /** @type {HTMLElement} */
+  #doubts;
+  /** @type {(Writing & {isSent?: boolean}) | undefined} */
+  #writing;
+  /** @type {{unreached: Unreached, sinceMs: number} | undefined} */
+  #cache;
   #timer = 0;
-  #doubts = make('div', { class: 'mention-warning', id: 'mention-doubts', role: 'status' });
-  #round = 0; // the result for an earlier text is dropped
-  #checked = ''; // the people whom the element is about
+  #pauseTimer = 0;
+  #isTyping = false;
+  #running = Promise.resolve();
+  /** @type {Promise<void> | undefined} the one check that waits for the running one */
+  #next;
 
-  /** @param {import('./attention.js').Attention} attention */
-  constructor(attention) {
+  /**
+   * @param {import('./attention.js').Attention} attention
+   * @param {HTMLTextAreaElement} field
+   * @param {string} name its elements have the ids NAME-warning and NAME-doubts
+   */
+  constructor(attention, field, name) {
     this.#attention = attention;
-    part('compose').prepend(this.#element, this.#doubts);
-    field().addEventListener('replace', () => this.#doubts.replaceChildren());
+    this.#field = field;
+    [this.#people, this.#doubts] = ['warning', 'doubts'].map((kind) => make('div', { class: 'mention-warning', id: `${name}-${kind}`, role: 'status' }));
   }
+
+  get elements() { return [this.#people, this.#doubts]; }
+
+  /** @returns {string} all that is shown */
+  get text() { return `${this.#people.textContent}${this.#doubts.textContent}`; }
 
   clear() {
+    this.#writing = undefined;
+    this.#cache = undefined;
+    this.#draw([]);
+    this.#people.removeAttribute('aria-busy');
+  }
+
+  /** For a field that the page has emptied. A warning stays after its message was sent, until the user writes again. */
+  emptied() {
+    if (this.#writing?.isSent) this.#doubts.replaceChildren();
+    else this.clear();
+  }
+
+  /** @param {Omit<Writing, 'channel'> & {channel?: Channel, isSent?: boolean}} writing */
+  check({ text, channel, ...rest }) {
+    const isChecked = channel && /[@＠#]/.test(text);
+    if (!isChecked || channel.channelId !== this.#writing?.channel.channelId) this.clear();
+    if (!isChecked) return;
+    this.#writing = { text, channel, ...rest };
+    this.#isTyping = true;
+    this.#people.setAttribute('aria-busy', 'true');
+    // Further keys do not put it off, or whoever types without a pause would never be warned.
+    this.#timer ||= window.setTimeout(() => this.#run(), CHECK_EVERY_MS);
+    clearTimeout(this.#pauseTimer);
+    this.#pauseTimer = window.setTimeout(() => this.finish(), NAME_PAUSE_MS);
+  }
+
+  /** Resolves once the warnings are those of the whole text. */
+  finish() {
+    this.#isTyping = false;
+    return this.#run();
+  }
+
+  /** @param {Channel} [channel] as it is now, after a change of its members or of the connection */
+  refresh(channel) {
+    this.#cache = undefined;
+    if (this.#writing && this.#writing.channel.channelId === channel?.channelId) this.#writing = { ...this.#writing, channel };
+    return this.#run();
+  }
+
+  #run() {
     clearTimeout(this.#timer);
-    this.#round += 1;
-    this.#doubts.replaceChildren();
-    this.#checked = '';
-    this.#element.replaceChildren();
+    this.#timer = 0;
+    this.#next ??= this.#running.then(() => {
+      this.#next = undefined;
+      this.#running = this.#read();
+      return this.#running;
+    });
+    return this.#next;
+  }
+
+  async #read() {
+    const writing = this.#writing;
+    if (!writing) return;
+    if (!this.#cache || performance.now() - this.#cache.sinceMs > FRESH_MS) this.#cache = { unreached: new Unreached(this.#attention.parts), sinceMs: performance.now() };
+    const cache = this.#cache;
+    const found = await cache.unreached.find(writing).catch(() => /** @type {Finding[]} */ ([{ cause: 'unchecked' }]));
+    if (cache !== this.#cache) return;
+    /** @param {Finding} finding */
+    const isBeingTyped = ({ doubt }) => this.#isTyping && doubt && [writing.text.length, this.#field.selectionEnd].includes(doubt.at + doubt.typed.length);
+    // The outbox reports the doubts of a text that has been sent.
+    this.#draw(found.filter((finding) => !isBeingTyped(finding) && !(finding.doubt && this.#writing?.isSent))
+      .map((finding) => ({ finding, line: this.#lineOf(finding, writing.channel) })));
+    if (writing === this.#writing && !found.some(isBeingTyped)) this.#people.removeAttribute('aria-busy');
+  }
+
+  /** @param {{finding: Finding, line: HTMLElement}[]} rows */
+  #draw(rows) {
+    for (const element of this.elements) {
+      const own = rows.filter(({ finding }) => Boolean(finding.doubt || finding.cause === 'restricted') === (element === this.#doubts));
+      const lines = new Map(own.map(({ line }) => [line.textContent, line]));
+      // A screen reader repeats what is written again.
+      if ([...lines.keys()].join('') !== element.textContent) element.replaceChildren(...lines.values());
+    }
+  }
+
+  /** @type {(finding: Finding, channel: Channel) => HTMLElement} */
+  #lineOf(finding, channel) {
+    const { cause, doubt, userIds = [] } = finding;
+    const { conversations } = this.#attention.parts;
+    const buttons = doubt?.candidates?.map((userId) => button(nameText(userId), () => this.#choose(doubt, userId), 'text-button')) ?? [];
+    // Only a guest cannot read a public channel, and adding one there takes `manage`.
+    const mayAdd = conversations.allows('add_members', channel.channelId) && (channel.isPrivate || conversations.allows('manage', channel.channelId));
+    if (cause === 'outsider' && mayAdd && userIds.length <= NAMED_MAX) buttons.push(button('Add to the channel', () => this.#add(userIds, channel), 'text-button'));
+    return make('p', { 'data-cause': cause }, sentenceOf(finding, channel), ...buttons.flatMap((one) => [' ', one]));
   }
 
   /**
-   * A warning stays after the message was sent, until the user writes again.
-   * @param {string} text
-   * @param {Channel | undefined} channel
+   * The text may have changed since the line was drawn.
+   * @param {import('../compose/typed_mentions.js').Mention} doubt
+   * @param {string} userId
    */
-  check(text, channel) {
-    clearTimeout(this.#timer);
-    this.#round += 1;
-    if (!channel || !/[@＠]/.test(text) || commandIn(text)?.command?.run) this.clear();
-    else this.#timer = window.setTimeout(() => this.#read(text, channel).catch(() => this.clear()), TYPING_PAUSE_MS);
-  }
-
-  /**
-   * @param {string} text
-   * @param {Channel} channel
-   */
-  async #read(text, channel) {
-    const round = this.#round;
-    const mentions = (await typedMentions(text)).slice(0, CHECKED_MAX);
-    if (round !== this.#round) return;
-    // A name at the end of the text is still being typed. The outbox reports on a text that has been sent.
-    const doubts = mentions.filter(({ at, typed, candidates }) => candidates && field().value === text && at + typed.length < text.length);
-    const everyone = mentions.find((mention) => mention.everyone);
-    const refusal = everyone && refusalOf(channel, 'mentioningEveryone');
-    this.#doubts.replaceChildren(...doubts.map(doubtLine), ...refusal ? [make('p', {}, `${everyone.typed} notifies nobody here. ${refusal}`)] : []);
-    await this.#ask([...new Set(mentions.flatMap(({ userId }) => userId ?? []))], channel);
+  #choose({ at, typed }, userId) {
+    const field = this.#field;
+    const starts = [...field.value.matchAll(/[@＠]/g)].map(({ index }) => index)
+      .filter((start) => field.value.startsWith(typed, start) && !/[\p{L}\p{N}]/u.test(field.value.charAt(start + typed.length)));
+    const [start] = starts.sort((a, b) => Math.abs(a - at) - Math.abs(b - at));
+    if (start !== undefined) replaceIn(field, { start, end: start + typed.length, text: `@${userId}` });
+    field.setSelectionRange(field.value.length, field.value.length);
   }
 
   /**
    * @param {string[]} userIds
    * @param {Channel} channel
    */
-  async #ask(userIds, channel) {
-    if (userIds.join() === this.#checked) return;
-    this.#checked = userIds.join();
-    const { users } = userIds.length > 0 ? await this.#attention.parts.client.call('GetUsers', { userIds }) : { users: [] };
-    directory.learn(users);
-    const lines = await Promise.all(users.map(async ({ userId, isDisabled }) => {
-      if (isDisabled) return [make('p', {}, `${nameText(userId)} cannot read this: the account is disabled.`)];
-      if (await this.#isMember(userId, channel)) return [];
-      const { conversations } = this.#attention.parts;
-      // Only a guest cannot read a public channel, and adding one there takes `manage`.
-      const mayAdd = conversations.allows('add_members', channel.channelId) && (channel.isPrivate || conversations.allows('manage', channel.channelId));
-      const add = !mayAdd ? null : button('Add to the channel', () => this.#add(userId, channel), 'text-button');
-      return [make('p', {}, `${nameText(userId)} is not in this conversation, and cannot read this. `, add)];
-    }));
-    if (userIds.join() === this.#checked) this.#element.replaceChildren(...lines.flat());
-  }
-
-  /**
-   * Another person's roles are not known, so everybody but a guest counts as a reader of a public channel.
-   * @param {string} userId
-   * @param {Channel} channel
-   */
-  async #isMember(userId, { channelId, isPrivate, isDirect, memberIds }) {
-    if (isDirect) return memberIds.includes(userId);
-    if (!isPrivate && !isGuest(userId)) return true;
-    const { members } = await this.#attention.parts.client.call('ListChannelMembers', { channelId, afterUserId: textBefore(userId), limit: 1 });
-    return members[0]?.userId === userId;
-  }
-
-  /**
-   * @param {string} userId
-   * @param {Channel} channel
-   */
-  #add(userId, channel) {
-    part('composer-text').focus(); // the button goes
-    this.#attention.attempt(`${nameText(userId)} was not added`, async () => {
-      if (!await addMembers(this.#attention.parts.client, channel, [userId])) return;
-      const others = this.#checked.split(',').filter((other) => other && other !== userId);
-      await this.#ask(others, channel).catch(() => this.clear());
+  #add(userIds, channel) {
+    this.#field.focus(); // the button goes
+    this.#attention.attempt(userIds.length === 1 ? `${nameText(userIds[0])} was not added` : 'Nobody was added', async () => {
+      if (await addMembers(this.#attention.parts.client, channel, userIds)) await this.refresh();
     });
   }
 }

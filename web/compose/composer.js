@@ -77,7 +77,8 @@ export class Composer {
     });
     byId('about-cancel').addEventListener('click', () => this.cancel());
     this.#standIn.addEventListener('click', () => {
-      this.#closeThread();
+      if (this.#mayPost) this.#returnToChannel();
+      else this.#thread.onClose();
       this.focus();
     });
     client.on('hello', () => this.#changed());
@@ -90,6 +91,19 @@ export class Composer {
 
   // Where the box is.
   get place() { return { channelId: this.#channelId, thread: this.#drafts?.thread ?? 0 }; }
+
+  /** @returns {Drafts | null} */
+  get drafts() { return this.#drafts; }
+
+  get #mayPost() { return this.#terms.isAllowed && !this.#terms.refusals.channel; }
+
+  // After the stored drafts of the open channel have changed.
+  reload() {
+    this.#drafts = this.#drafts.reloaded();
+    this.#render({ takesFocus: false });
+  }
+
+  attach(place, files) { return this.#uploads.add(place, files, (problem) => this.tell(place, problem)); }
 
   show(channelId) {
     this.#moveHome();
@@ -117,14 +131,14 @@ export class Composer {
   receive({ channelId, text = '', files = /** @type {File[]} */ ([]) }) {
     const place = { channelId, thread: 0 };
     if (channelId === this.#channelId) {
-      this.#closeThread();
+      this.#returnToChannel();
       this.insert(text);
     } else {
       const drafts = new Drafts(this.#memory, channelId);
       drafts.pauseEdit();
       drafts.text = [drafts.text, text].filter(Boolean).join('\n');
     }
-    return this.#uploads.add(place, files, (problem) => this.tell(place, problem));
+    return this.attach(place, files);
   }
 
   // `message`: {sequence, text, hasFiles}. Returns whether the edit has begun.
@@ -138,13 +152,14 @@ export class Composer {
   reply({ sequence, authorId = '' }) {
     this.#drafts.pauseEdit();
     if (sequence !== this.#drafts.thread) {
-      this.#closeThread();
+      this.#returnToChannel();
       this.#drafts.replyTo = { sequence, authorId };
     }
     this.#render();
   }
 
-  // Moves the box into `host`, where it writes replies to `sequence`. onLeave() asks to close the thread.
+  // Moves the box into `host`, where it writes replies to `sequence`. onLeave() tells that the box returns to the
+  // channel, and onClose() asks to close the thread.
   // placing() returns a reply's `inThread` and `alsoInChannel`, and onSent() follows each.
   enterThread({ sequence, host, ...callbacks }) {
     if (!this.#drafts) return;
@@ -178,7 +193,7 @@ export class Composer {
       this.#drafts.text = text;
       this.#render();
     } else {
-      if (kind || targetSequence !== this.#drafts.thread) this.#closeThread();
+      if (kind || targetSequence !== this.#drafts.thread) this.#returnToChannel();
       if (!kind && hasTarget && !this.#drafts.replyTo) this.reply({ sequence: targetSequence });
       this.insert(text);
     }
@@ -317,7 +332,7 @@ export class Composer {
     }]);
   }
 
-  #closeThread() {
+  #returnToChannel() {
     if (this.#drafts.thread) this.#thread?.onLeave();
     this.leaveThread();
   }
@@ -336,6 +351,7 @@ export class Composer {
     this.#field.dispatchEvent(new Event('replace')); // for the suggestions
     this.#form.classList.toggle('is-editing', Boolean(this.#drafts?.edit));
     this.#uploads.show(this.place);
+    this.#standIn.dataset.draft = this.place.thread ? this.#drafts.previewOf(0) : '';
     this.#status.withdrawQuestion();
     this.refresh();
     this.#label();

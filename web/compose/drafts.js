@@ -11,9 +11,11 @@
  * @property {number} editing the sequence of the edit that is in the box, or 0
  * @property {[sequence: number, text: string][]} threads
  */
+/** @typedef {{thread: number, text: string, edit?: Edit, replyTo?: Target | null}} Entry one draft; `thread` is 0 outside threads */
 /** @typedef {Pick<typeof import('../lib/memory.js').memory, 'clusterId' | 'draftIn' | 'setDraftIn' | 'workIn' | 'setWorkIn'>} Memory */
 
 export const EDITS_MAX = 10;
+const PREVIEW_MAX = 300; // UTF-16 units
 const THREADS_MAX = 100; // the drafts that were changed last
 
 export class Drafts {
@@ -41,6 +43,55 @@ export class Drafts {
     this.text = [this.#draft, ...edits.map(({ text }) => text), ...threads.map(([, text]) => text)].filter(Boolean).join('\n');
   }
 
+  /**
+   * The channel's own draft, even if it is empty, and all others. It stores nothing.
+   * @param {Memory} memory
+   * @param {string} channelId
+   * @returns {Entry[]}
+   */
+  static entriesIn({ clusterId, draftIn, workIn }, channelId) {
+    const drafts = new Drafts({ clusterId, draftIn, workIn, setDraftIn() {}, setWorkIn() {} }, channelId);
+    const { replyTo, edits, threads } = drafts.#work;
+    return [{ thread: 0, text: drafts.#draft, replyTo }, ...threads.map(([thread, text]) => ({ thread, text })),
+      ...edits.filter(({ text, original }) => text !== original).map((edit) => ({ thread: 0, text: edit.text, edit }))];
+  }
+
+  /** The stored state, with the box where it is. */
+  reloaded() {
+    const drafts = new Drafts(this.#memory, this.#channelId);
+    drafts.#thread = this.#thread;
+    return drafts;
+  }
+
+  /** Takes the stored drafts of the threads in which the box is not. */
+  adoptThreads() {
+    const stored = Drafts.entriesIn(this.#memory, this.#channelId).filter(({ thread }) => thread && thread !== this.#thread);
+    this.#work.threads = this.#work.threads.filter(([thread]) => thread === this.#thread);
+    for (const { thread, text } of stored) this.#write(thread, text);
+  }
+
+  /** @param {number} thread 0 for the channel's draft */
+  textIn(thread) { return thread ? new Map(this.#work.threads).get(thread) ?? '' : this.#draft; }
+
+  /** @param {number} thread The beginning of its draft, for when the box is elsewhere. */
+  previewOf(thread) { return this.textIn(thread).trim().slice(0, PREVIEW_MAX); }
+
+  /** @param {Entry} entry stays if it has changed since */
+  discard({ thread, text, edit }) {
+    if (!edit) this.clear(thread, text, { withTarget: true });
+    else if (this.#work.edits.some((own) => own.sequence === edit.sequence && own.text === text)) this.dropEdit(edit.sequence);
+  }
+
+  /** @param {Entry} entry is put before what was written there since. An edit that has no room becomes the channel's draft. */
+  restore({ thread, text, edit, replyTo = null }) {
+    const { edits } = this.#work;
+    const present = this.textIn(thread);
+    this.#work.replyTo ??= replyTo;
+    if (edit && !this.has(edit.sequence) && edits.length < EDITS_MAX) edits.push(edit);
+    else if (!(edit && edits.some((own) => own.text === text)) && !present.startsWith(text)) this.#write(thread, [text, present].filter(Boolean).join('\n'));
+    this.#keep();
+  }
+
   /** The edit that is in the box. */
   get edit() { return this.#work.edits.find(({ sequence }) => sequence === this.#work.editing); }
 
@@ -66,21 +117,25 @@ export class Drafts {
   }
 
   /** @returns {string} what is in the box */
-  get text() { return this.edit?.text ?? (this.#thread ? new Map(this.#work.threads).get(this.#thread) ?? '' : this.#draft); }
+  get text() { return this.edit?.text ?? this.textIn(this.#thread); }
 
   set text(text) {
     const { edit } = this;
-    if (edit) {
-      edit.text = text;
-    } else if (this.#thread) {
-      const threads = this.#work.threads.filter(([sequence]) => sequence !== this.#thread);
-      if (text !== '') threads.push([this.#thread, text]);
+    if (edit) edit.text = text;
+    else this.#write(this.#thread, text);
+    this.#keep();
+  }
+
+  /** @type {(thread: number, text: string) => void} */
+  #write(thread, text) {
+    if (thread) {
+      const threads = this.#work.threads.filter(([sequence]) => sequence !== thread);
+      if (text !== '') threads.push([thread, text]);
       this.#work.threads = threads.slice(-THREADS_MAX);
     } else {
       this.#draft = text;
       this.#memory.setDraftIn(this.#channelId, text);
     }
-    this.#keep();
   }
 
   /**

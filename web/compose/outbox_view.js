@@ -4,7 +4,7 @@ import { attachmentsElement } from '../files/attachments.js';
 import { byId, make, perFrame } from '../lib/dom.js';
 import { explainFileError } from '../files/file_words.js';
 import { outboxElement, showStatus, showTarget } from '../messages/message_view.js';
-import { threadInAddress } from '../messages/message_rows.js';
+import { messageBox } from '../messages/message_rows.js';
 import { UNSENDABLE } from './outbox.js';
 import { pending } from '../messages/pending_changes.js';
 import { copiesOf } from './unsent_files.js';
@@ -21,7 +21,7 @@ const hasText = ({ kind, text }) => text !== '' && kind !== 'REACTION';
 
 // A channel and its threads show the same list, because their messages wait for each other.
 function otherPlaceOf({ inThread, alsoInChannel, targetSequence }) {
-  const open = threadInAddress();
+  const open = messageBox.thread;
   if (!open) return inThread && !alsoInChannel ? 'In a thread' : '';
   if (Number(targetSequence) === open) return '';
   return inThread ? 'In another thread' : 'Outside this thread';

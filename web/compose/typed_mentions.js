@@ -17,6 +17,7 @@ import { held } from '../lib/held_calls.js';
  * @property {string} [userId] the account, if that is certain
  * @property {string} [groupId]
  * @property {boolean} [isName] `typed` is not the id
+ * @property {boolean} [isOverLimit]
  * @property {string} [everyone] "here", "channel" or one of its synonyms
  * @property {string[]} [candidates] the accounts that it may mean, if it is in doubt
  */
@@ -208,7 +209,7 @@ export async function typedMentions(text, lookUps = new LookUps()) {
   for (const at of /[@＠]/.test(text) ? signsIn(text) : []) {
     const word = /^[\w-]*/.exec(text.slice(at + 1, at + 1 + NAME_UNITS_MAX))?.[0] ?? '';
     if (seen.size >= MENTIONS_MAX && !idsIn(word).some((id) => ALL.includes(id))) {
-      if (!seen.has(word)) mentions.push({ at, typed: text[at] + word, candidates: [] }); // one too many notifies nobody
+      if (!seen.has(word)) mentions.push({ at, typed: text[at] + word, candidates: [], isOverLimit: true }); // one too many notifies nobody
       continue;
     }
     const mention = await mentionAt(text, at, lookUps); // one at a time, so that a list of names is no burst of calls

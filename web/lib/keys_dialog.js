@@ -44,6 +44,7 @@ const GROUPS = [
     ['J', 'Jump to a date or the first unread message'],
     ['W', 'Show who wrote it'],
     ['C', 'Copy a link'],
+    ['F', 'Forward'],
     ['P', 'Pin, with an account'],
     ['S', 'Save for later, with an account'],
   ]],

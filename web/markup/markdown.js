@@ -24,7 +24,7 @@ const linkTo = ({ href, needsGap }, ...children) =>
   make('a', { href, target: '_blank', rel: 'noopener noreferrer', ...needsGap && { class: 'link-apart' } }, ...children);
 
 /** @param {string} href */
-const isOfThisPage = (href) => href.split('#', 1)[0] === globalThis.location?.href.split(/[?#]/, 1)[0];
+const isOfThisPage = (href) => href.split(/[?#]/, 1)[0] === globalThis.location?.href.split(/[?#]/, 1)[0];
 
 /** @type {(token: Token) => HTMLElement} */
 function codeBlock({ content, info: language }) {

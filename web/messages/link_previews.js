@@ -1,50 +1,77 @@
 // Previews of links to messages of this chat. The page reads the message as the user, so nothing is stored with the link.
 // A message that the user may not read has no preview, like one that is deleted or never existed.
+import { attachmentsElement, forgetHiddenFiles } from '../files/attachments.js';
+import { filesExcerpt } from '../files/file_words.js';
+import { isImage } from '../files/image_cache.js';
+import { withoutControls } from '../lib/bidi.js';
 import { make } from '../lib/dom.js';
 import { withCustomEmoji } from '../markup/emoji_element.js';
 import { fullTime } from '../lib/format.js';
 import { Story, authorOf, isPlain } from '../lib/story.js';
+import { outage } from '../lib/outage.js';
+import { movedTo } from '../make_private/moves.js';
+import { entriesOf } from '../offline/tail.js';
+import { isTransient } from '../store/actions.js';
+import { afterChange } from '../store/effects.js';
+import { tab } from '../store/state.js';
 import { labelOf } from '../people/channel_names.js';
 import { avatar, nameElement } from '../people/names.js';
 import { History } from './history.js';
+import { PREVIEWS_MAX, keyOf, linkedPlaces } from './message_links.js';
 import { placeOf } from './message_rows.js';
 import { attributedWords, dayAndTime } from './message_view.js';
 
-/** @typedef {{href: string, authorId: string, unixMs: number, label: string, words: string}} Card */
+/** @typedef {{href: string, authorId: string, unixMs: number, label: string, words: string, isReply: boolean, photos: StoredFile[]}} Card */
+/** @typedef {import('../raftogram.js').StoredFile} StoredFile */
+/** @typedef {import('./message_links.js').LinkedPlace} LinkedPlace */
 /**
  * @typedef {object} Linked
  * @property {string} channelId
  * @property {number} sequence
- * @property {Card | null} card
+ * @property {Card | keyof typeof NOTES | null} card or why there is none
  * @property {boolean} isDue it is to be read as soon as a link to it is near the screen
  * @property {string} state of its channel when it was read
  * @property {number} readMs
  */
 
-const IN_MESSAGE_MAX = 3; // further links stay plain; the timeline and a thread limit their messages
+const PHOTOS_MAX = 3;
 const WORDS_MAX = 200; // characters
 const TICK_MS = 1000; // one preview at most is read again in this time
 const CHANGED_PAUSE_MS = 3000; // before it is read again because its channel has changed
 const UNCHANGED_PAUSE_MS = 30000; // the list of channels does not report every edit
-const PREVIEWED = '.text a[target]:not(blockquote strong a)'; // the heading of a quotation leads to what is quoted
-const MESSAGE = /^#([^/]+)\/([1-9]\d{0,14})(?:\/thread(?:\/([1-9]\d{0,14}))?)?$/;
+
+// A forward would be empty without its preview.
+const NOTES = {
+  unavailable: 'This message is not available to you. It may be private or deleted.',
+  waiting: 'This message is shown once you are connected.',
+};
 
 /**
- * The message that a link names, if it leads to this page.
- * @param {HTMLAnchorElement} link
+ * A message as it reads now, or null.
+ * @param {import('../raftogram.js').Client} client
+ * @param {LinkedPlace} place
  */
-function placeOfLink({ origin, pathname, hash }) {
-  const [, channel, root, reply] = MESSAGE.exec(hash) ?? [];
-  if (!channel || origin !== window.location.origin || pathname !== window.location.pathname) return [];
-  try {
-    return [{ channelId: decodeURIComponent(channel), sequence: Number(reply ?? root) }];
-  } catch {
-    return [];
-  }
+export async function readLinked(client, { channelId, sequence }) {
+  const history = new History(client, channelId);
+  const message = await history.message(sequence);
+  if (!message || !isPlain(message) || message.isDeleted) return null;
+  const story = new Story();
+  for await (const related of history.related([message.sequence])) for (const change of related) story.take(change, new Set());
+  return story.of(message);
 }
 
-/** @param {{channelId: string, sequence: number}} place */
-const keyOf = ({ channelId, sequence }) => `${sequence}/${channelId}`;
+/**
+ * The same from the offline copy.
+ * @param {import('../offline/tail.js').Tail | undefined} tail
+ * @param {number} sequence
+ */
+function readKept(tail, sequence) {
+  const [message, ...later] = (tail ? entriesOf(tail) : []).filter((entry) => Number(entry.sequence) >= sequence);
+  if (Number(message?.sequence) !== sequence || !isPlain(message) || message.isDeleted) return null;
+  const story = new Story();
+  for (const change of later) story.take(change, new Set());
+  return story.of(message).isDeleted ? null : story.of(message);
+}
 
 /**
  * @param {Element} box
@@ -59,9 +86,10 @@ export class LinkPreviews {
   #client;
   #channels;
   #timeline;
+  #tails;
   /** @type {Map<string, Linked>} */
   #linked = new Map();
-  /** @type {Map<HTMLElement, {keys: string[], shown: string}>} */
+  /** @type {Map<HTMLElement, {keys: string[], forwards: string[], shown: string}>} */
   #boxes = new Map();
   #isReading = false;
 
@@ -70,13 +98,19 @@ export class LinkPreviews {
    * @param {import('../raftogram.js').Client} options.client
    * @param {import('../channels/channels.js').Channels} options.channels
    * @param {import('./timeline.js').Timeline} options.timeline
+   * @param {import('../offline/tails.js').Tails} options.tails
    */
-  constructor({ client, channels, timeline }) {
+  constructor({ client, channels, timeline, tails }) {
+    this.#tails = tails;
     this.#client = client;
     this.#channels = channels;
     this.#timeline = timeline;
     timeline.addEventListener('messages', (event) => this.#receive(/** @type {CustomEvent} */ (event).detail));
     timeline.addEventListener('change', () => this.#readDue()); // also after scrolling
+    afterChange(() => tab.isConnected, () => {
+      for (const linked of this.#linked.values()) linked.isDue = true;
+      this.#readDue();
+    });
     setInterval(() => this.#tick(), TICK_MS);
   }
 
@@ -85,13 +119,12 @@ export class LinkPreviews {
    * @param {HTMLElement} box follows a message's text
    */
   show(box) {
-    const links = /** @type {HTMLAnchorElement[]} */ ([...box.parentElement?.querySelectorAll(PREVIEWED) ?? []]);
-    const places = [...new Map(links.flatMap(placeOfLink).map((place) => [keyOf(place), place]))].slice(0, IN_MESSAGE_MAX);
+    const places = linkedPlaces(box.parentElement).slice(0, PREVIEWS_MAX);
     if (places.length === 0) return;
-    for (const [key, place] of places) {
-      if (!this.#linked.has(key)) this.#linked.set(key, { ...place, card: null, isDue: true, state: '', readMs: 0 });
+    for (const place of places) {
+      if (!this.#linked.has(keyOf(place))) this.#linked.set(keyOf(place), { ...place, card: null, isDue: true, state: '', readMs: 0 });
     }
-    this.#boxes.set(box, { keys: places.map(([key]) => key), shown: '[]' });
+    this.#boxes.set(box, { keys: places.map(keyOf), forwards: places.filter(({ isForward }) => isForward).map(keyOf), shown: '[]' });
     this.#draw([box]);
     this.#timeline.scheduleSettle();
   }
@@ -111,8 +144,8 @@ export class LinkPreviews {
   /** @param {import('../raftogram.js').StoredMessage[]} messages live ones of the open channel */
   #receive(messages) {
     for (const { kind, targetSequence } of messages) {
-      const linked = this.#linked.get(keyOf({ channelId: this.#timeline.channelId ?? '', sequence: Number(targetSequence) }));
-      if (linked && (kind === 'EDIT' || kind === 'DELETE')) linked.isDue = true;
+      if (kind !== 'EDIT' && kind !== 'DELETE') continue;
+      for (const linked of this.#linked.values()) linked.isDue ||= linked.channelId === this.#timeline.channelId && linked.sequence === Number(targetSequence);
     }
   }
 
@@ -153,9 +186,9 @@ export class LinkPreviews {
     const isDue = (/** @type {Linked} */ linked) => linked.isDue;
     const next = () => (document.hidden ? undefined : this.#near(0, isDue).at(-1) ?? this.#near(1, isDue).at(-1));
     for (let linked = next(); linked; linked = next()) {
-      const key = keyOf(linked);
+      const [key] = [...this.#linked].find(([, other]) => other === linked) ?? [''];
       Object.assign(linked, { isDue: false, state: this.#channels.stateOf([linked.channelId]), readMs: performance.now() });
-      linked.card = await this.#read(linked).catch(() => null);
+      linked.card = await this.#read(linked);
       this.#draw([...this.#boxes].filter(([, { keys }]) => keys.includes(key)).map(([box]) => box));
     }
     this.#isReading = false;
@@ -163,21 +196,37 @@ export class LinkPreviews {
 
   /**
    * @param {Linked} linked
-   * @returns {Promise<Card | null>}
+   * @returns {Promise<Linked['card']>}
    */
-  async #read({ channelId, sequence }) {
-    const history = new History(this.#client, channelId);
-    const message = await history.message(sequence);
-    if (!message || !isPlain(message) || message.isDeleted) return null;
-    const story = new Story();
-    for await (const related of history.related([message.sequence])) for (const change of related) story.take(change, new Set());
-    await this.#channels.learn([channelId]);
+  async #read(linked) {
+    try {
+      if (tab.isConnected && !outage.isOn) {
+        const view = await readLinked(this.#client, linked);
+        if (view) await this.#channels.learn([linked.channelId]);
+        return view ? this.#cardOf(linked.channelId, view) : 'unavailable';
+      }
+    } catch (/** @type {any} */ error) {
+      if (movedTo(error)) return this.#read(Object.assign(linked, { channelId: movedTo(error) }));
+      if (!isTransient(error)) return 'unavailable';
+    }
+    linked.state = 'unconfirmed';
+    if (linked.card) return linked.card;
+    const kept = readKept(await this.#tails.load(linked.channelId).catch(() => undefined), linked.sequence);
+    return kept ? this.#cardOf(linked.channelId, kept) : 'waiting';
+  }
+
+  /** @type {(channelId: string, view: ReturnType<Story['of']>) => Card} */
+  #cardOf(channelId, view) {
+    const { message } = view;
+    const files = message.text && message.files?.length ? ` · ${withoutControls(filesExcerpt(message.files))}` : '';
     return {
       href: placeOf(channelId, message),
       authorId: authorOf(message),
       unixMs: Number(message.timestampUnixMs),
       label: labelOf({ name: this.#channels.nameOf(channelId), isPrivate: this.#channels.isPrivate(channelId) }),
-      words: attributedWords(story.of(message), WORDS_MAX),
+      words: attributedWords(view, WORDS_MAX) + files,
+      isReply: Boolean(message.isThreadOnly),
+      photos: (message.files ?? []).filter(isImage).slice(0, PHOTOS_MAX),
     };
   }
 
@@ -188,19 +237,26 @@ export class LinkPreviews {
   #draw(boxes) {
     for (const box of boxes) {
       const known = this.#boxes.get(box);
-      const cards = (known?.keys ?? []).flatMap((key) => this.#linked.get(key)?.card ?? []);
+      const cards = (known?.keys ?? []).flatMap((key) => {
+        const card = this.#linked.get(key)?.card;
+        return card && (typeof card === 'object' || known?.forwards.includes(key)) ? [card] : [];
+      });
       if (!known || known.shown === JSON.stringify(cards)) continue;
       known.shown = JSON.stringify(cards);
-      this.#timeline.keepingPlace(() => box.replaceChildren(...cards.map(cardElement)));
+      const hadPhotos = box.querySelector('image-box') !== null;
+      const elements = cards.map((card) => (typeof card === 'object' ? cardElement(card) : make('p', { class: 'link-preview' }, NOTES[card])));
+      this.#timeline.keepingPlace(() => box.replaceChildren(...elements));
+      if (hadPhotos && !box.querySelector('image-box')) forgetHiddenFiles();
       this.#timeline.scheduleSettle();
     }
   }
 }
 
 /** @param {Card} card */
-function cardElement({ href, authorId, unixMs, label, words }) {
+function cardElement({ href, authorId, unixMs, label, words, isReply, photos }) {
   return make('a', { class: 'link-preview', href },
     make('span', { class: 'link-preview-head' }, avatar(authorId), nameElement(authorId, { className: 'quote-author' }), ' ',
-      make('span', { class: 'link-preview-place', title: fullTime(new Date(unixMs)) }, make('bdi', {}, label), ` · ${dayAndTime(unixMs)}`)), ' ',
-    make('span', { class: 'link-preview-words', dir: 'auto' }, ...withCustomEmoji(words)));
+      make('span', { class: 'link-preview-place', title: fullTime(new Date(unixMs)) }, make('bdi', {}, label), ` · ${dayAndTime(unixMs)}`, isReply ? ' · In a thread' : null)), ' ',
+    make('span', { class: 'link-preview-words', dir: 'auto' }, ...withCustomEmoji(words)),
+    photos.length > 0 ? make('div', { inert: '' }, attachmentsElement(photos)) : null); // a click leads to the message
 }

@@ -6,6 +6,7 @@ import { confirmed } from '../lib/confirm.js';
 import { byId, make } from '../lib/dom.js';
 import { pickEmoji } from '../markup/emoji_picker.js';
 import { onLongPress } from '../lib/long_press.js';
+import { leadsHere } from './message_links.js';
 import { placeOf, threadHash, threadInAddress } from './message_rows.js';
 import { attributedWords } from './message_view.js';
 import { nameText } from '../people/names.js';
@@ -15,7 +16,7 @@ import { authorOf, threads } from '../lib/story.js';
 import { isShortcutAllowed, placeFocus } from '../lib/typing_focus.js';
 
 const COPIED_MS = 1500;
-const KEYS = { e: 'edit', r: 'reply', q: 'quote', t: 'thread', u: 'unread', '+': 'react', c: 'copy', p: 'pin', s: 'save', Delete: 'delete' };
+const KEYS = { e: 'edit', r: 'reply', q: 'quote', t: 'thread', u: 'unread', '+': 'react', c: 'copy', f: 'forward', p: 'pin', s: 'save', Delete: 'delete' };
 
 const withSheet = onDemand(() => import('./action_sheet.js'), { sheet: new URL('./action_sheet.css', import.meta.url) });
 const withJumpDialog = onDemand(() => import('./jump_dialog.js'));
@@ -40,7 +41,7 @@ async function copyText(text) {
 }
 
 // The button says for a moment how it went.
-async function copyBy(button, text) {
+export async function copyBy(button, text) {
   const isCopied = await copyText(text);
   if (button.dataset.says) return;
   const [label, ...children] = [button.getAttribute('aria-label'), ...button.childNodes];
@@ -55,10 +56,7 @@ async function copyBy(button, text) {
 }
 
 // The part of this page that a link names, as a pasted link to a message does; '' for any other.
-function placeHere(link) {
-  const { origin, pathname, hash } = new URL(link.href);
-  return origin === window.location.origin && pathname === window.location.pathname ? hash : '';
-}
+const placeHere = (link) => (leadsHere(link) ? link.hash : '');
 
 // With an account a reply goes to the thread. Without one it quotes.
 function actionOfKey(key) {
@@ -80,9 +78,11 @@ export class MessageActions {
   #composer;
   #change; // ({kind, targetSequence, text}) sends it
   #onFlag; // ('pin' or 'save', sequence) toggles it
+  #onForward;
   #versions;
 
-  constructor({ timeline, composer, change, onFlag }) {
+  constructor({ timeline, composer, change, onFlag, onForward }) {
+    this.#onForward = onForward;
     this.#onFlag = onFlag;
     this.#timeline = timeline;
     this.#rows = timeline.rows;
@@ -135,6 +135,7 @@ export class MessageActions {
       event.preventDefault();
       const next = step > 0 ? element.nextElementSibling : element.previousElementSibling;
       if (next) next.focus();
+      else if (step > 0 && row?.thread) this.#timeline.dispatchEvent(new Event('reply'));
       else if (step > 0) this.#composer.focus();
     } else if (row && event.target === element && KEYS[event.key] && isShortcutAllowed(event)) {
       event.preventDefault();
@@ -156,6 +157,7 @@ export class MessageActions {
     else if (action === 'react') this.#pick(row, button ?? row.element);
     else if (action === 'delete') this.#delete(row);
     else if (action === 'copy') copyBy(button, linkTo(row));
+    else if (action === 'forward') this.#onForward({ channelId: row.transcript.channelId, view: viewOf(row), isCurrent: () => this.#isCurrent(row) });
     else if (action === 'unread') this.#timeline.markUnread(row);
     else if (action === 'pin' || action === 'save') this.#onFlag(action, sequence);
     else if (action === 'jump') askWhereToJump(this.#timeline);
@@ -167,7 +169,7 @@ export class MessageActions {
   #openThread(row) {
     const { threadSequence, targetSequence } = row.message;
     const root = Number(threadSequence ?? (!threads.areApart() && viewOf(row).replies.count === 0 && targetSequence)) || row.sequence;
-    if (root === threadInAddress()) this.#composer.focus();
+    if (root === threadInAddress()) this.#timeline.dispatchEvent(new Event('reply'));
     else window.location.hash = threadHash(row.transcript.channelId, root);
   }
 

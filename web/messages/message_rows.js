@@ -41,6 +41,13 @@ const THREAD = /^#[^/]+\/([1-9]\d{0,14})\/thread(?:\/(\d{1,15}))?$/;
 /** The message whose thread the address names; 0: none. */
 export const threadInAddress = () => Number(THREAD.exec(window.location.hash)?.[1] ?? 0);
 
+/** The message box can be in the channel while a thread is open. */
+export const messageBox = {
+  isBesideThread: false,
+  /** The thread in which it writes; 0: none. */
+  get thread() { return this.isBesideThread ? 0 : threadInAddress(); },
+};
+
 /** The reply in that thread; 0: none. */
 export const replyInAddress = () => Number(THREAD.exec(window.location.hash)?.[2] ?? 0);
 

@@ -206,6 +206,7 @@ function makeActions(may, hasVersions) {
   return make('div', { class: 'actions', role: 'group', 'aria-label': 'Actions' },
     may.answer ? action('react', 'React', '+', OPENS_DIALOG) : null, ...answers, may.edit ? action('edit', 'Edit', 'E') : null,
     hasVersions ? action('versions', 'Earlier versions', '', OPENS_DIALOG) : null, action('copy', 'Copy link', 'C'),
+    action('forward', 'Forward', 'F', OPENS_DIALOG),
     may.save ? action('save', may.save, 'S') : null, may.pin ? action('pin', may.pin, 'P') : null,
     inChannel('unread', 'Mark as unread', 'U'), may.delete ? action('delete', 'Delete', 'Del', OPENS_DIALOG) : null);
 }

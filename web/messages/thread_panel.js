@@ -1,9 +1,10 @@
-// The panel of the thread that the address names, as in #general/123/thread. While it is open it holds the message
-// box, and the messages on their way. It opens at the reply that the address names, or else at what is new.
+// The panel of the thread that the address names, as in #general/123/thread. It holds the message box and the messages
+// on their way, unless the user writes in the channel beside it.
+// It opens at the reply that the address names, or else at what is new.
 import { isAttended, onReturn } from '../lib/attendance.js';
 import { make, part, setText } from '../lib/dom.js';
 import { explain, plural } from '../lib/format.js';
-import { replyInAddress, scrollUpFor, threadInAddress } from './message_rows.js';
+import { messageBox, replyInAddress, scrollUpFor, threadInAddress } from './message_rows.js';
 import { attributedWords } from './message_view.js';
 import { Thread } from './thread.js';
 import { ThreadReading } from './thread_reading.js';
@@ -11,7 +12,7 @@ import { TimelineBar } from './timeline_bar.js';
 import { labelOf } from '../people/channel_names.js';
 import { refusalOf } from '../policy/rules.js';
 import { placeFocus } from '../lib/typing_focus.js';
-import { Panel, isPhone } from '../lib/panel.js';
+import { Panel, isPhone, threadCovers } from '../lib/panel.js';
 import { actions, followThread, markRead } from '../store/actions.js';
 import { dropRepeat, replaceAddress } from '../lib/trail.js';
 import { outage } from '../lib/outage.js';
@@ -71,6 +72,7 @@ export class ThreadPanel {
   #more = button({ class: 'text-button thread-button' }, '', () => this.#readMore());
   #content = make('div', { class: 'thread-content' });
   #scroller = make('div', { class: 'thread-scroller', id: 'thread', tabindex: '0', role: 'group', 'aria-label': 'Messages of the thread' }, this.#content);
+  #standIn = button({ class: 'compose-stand-in', id: 'thread-stand-in' }, 'Reply in this thread', () => this.#write());
   #box = make('div', { class: 'thread-box' }, this.#also);
   #panel = new Panel({
     name: 'thread',
@@ -118,7 +120,12 @@ export class ThreadPanel {
       this.follow();
     }, []);
     // A link to the address that is open makes an event of its own, without URLs.
-    window.addEventListener('hashchange', ({ newURL }) => { if (!newURL && threadInAddress()) this.#restart(startInAddress()); });
+    window.addEventListener('hashchange', ({ newURL }) => {
+      if (newURL || !threadInAddress()) return;
+      this.#restart(startInAddress());
+      if (messageBox.isBesideThread) this.#takeBox();
+    });
+    timeline.addEventListener('reply', () => this.#write());
     new ResizeObserver(() => this.#stayAtBottom()).observe(this.#content);
     this.#scroller.addEventListener('scroll', () => {
       this.#measure();
@@ -130,6 +137,9 @@ export class ThreadPanel {
 
   /** @param {KeyboardEvent} event */
   #pressed(event) {
+    // What is typed after a click in the thread is meant for the thread.
+    const isTyped = /^(\S|Dead|Process)$/u.test(event.key) && (event.key === 'v' || !(event.ctrlKey || event.metaKey));
+    if (isTyped && messageBox.isBesideThread) this.#takeBox();
     if (event.defaultPrevented || event.key !== 'ArrowUp' || event.target !== this.#scroller || event.altKey) return;
     event.preventDefault();
     /** @type {HTMLElement | undefined} */ (this.#thread?.list.lastElementChild)?.focus();
@@ -195,17 +205,39 @@ export class ThreadPanel {
     this.#panel.open();
     this.#begin(sequence);
     this.#scroller.focus();
+    this.#takeBox();
+    this.#offerAlso(false);
+  }
+
+  #write() {
+    if (messageBox.isBesideThread) this.#takeBox();
+    this.#composer.focus();
+  }
+
+  #takeBox() {
     // Without an inbox nobody would learn of a reply that stays in its thread.
     const placing = () => (this.#attention.isOn ? { inThread: true, alsoInChannel: this.#alsoInChannel.checked } : {});
-    this.#composer.enterThread({ sequence, host: this.#box, placing, onSent: () => this.#offerAlso(false), onLeave: () => this.#leave() });
-    this.#offerAlso(false);
+    const onLeave = () => (threadCovers() ? this.#leave() : this.#placeBox(true));
+    this.#composer.enterThread({ sequence: this.#thread?.sequence, host: this.#box, placing, onSent: () => this.#offerAlso(false), onLeave, onClose: () => this.#leave() });
+    this.#placeBox(false);
+  }
+
+  /** @param {boolean} isBeside whether the box is in the channel */
+  #placeBox(isBeside) {
+    messageBox.isBesideThread = isBeside;
+    this.#standIn.dataset.draft = this.#composer.drafts?.previewOf(this.#thread?.sequence ?? 0) ?? '';
+    if (isBeside) this.#box.append(this.#standIn);
+    else this.#standIn.remove();
+    (isBeside ? part('timeline') : this.#content).append(this.#outbox);
+    this.#offerAlso();
+    this.#timeline.scheduleSettle();
   }
 
   /** The channel's policy may leave only one kind of reply. */
   #offerAlso(isChosen = this.#alsoInChannel.checked && !this.#alsoInChannel.disabled) {
     const channel = this.#channels.get(this.#timeline.channelId);
     const [posting, replying] = /** @type {const} */ (['posting', 'replying']).map((rule) => refusalOf(channel, rule));
-    this.#also.hidden = !this.#attention.isOn || !this.#composer.isAllowed;
+    this.#also.hidden = !this.#attention.isOn || !this.#composer.isAllowed || messageBox.isBesideThread;
     this.#alsoInChannel.disabled = Boolean(posting || replying);
     this.#alsoInChannel.checked = !posting && (Boolean(replying) || isChosen);
     setText(this.#alsoNote, posting || (replying && 'Here your replies always show in the channel.'));
@@ -237,7 +269,8 @@ export class ThreadPanel {
     this.#thread = new Thread({ client: this.#client, timeline: this.#timeline, sequence, seek, onChange: () => this.#draw() });
     this.#isAtBottom = false;
     for (const bar of [this.#notice, this.#unreadBar]) bar.show('');
-    this.#content.replaceChildren(this.#gone, this.#earlier, this.#thread.list, this.#note, this.#more, this.#timeline.asides.threadList, this.#outbox);
+    this.#content.replaceChildren(this.#gone, this.#earlier, this.#thread.list, this.#note, this.#more, this.#timeline.asides.threadList);
+    if (!messageBox.isBesideThread) this.#content.append(this.#outbox);
     this.#timeline.scheduleSettle();
     this.#draw();
   }
@@ -342,6 +375,8 @@ export class ThreadPanel {
     this.#thread = null;
     this.#reading = null;
     this.#panel.close();
+    messageBox.isBesideThread = false;
+    this.#standIn.remove();
     part('timeline').append(this.#outbox);
     this.#content.replaceChildren();
     this.#timeline.scheduleSettle(); // it takes its asides back
@@ -387,7 +422,7 @@ export class ThreadPanel {
 
   /** Sending a reply also leads to the end. */
   #stayAtBottom() {
-    const isSending = this.#outbox.querySelector('.is-sending') !== null;
+    const isSending = this.#content.querySelector('#outbox .is-sending') !== null;
     if (isSending) this.#reading?.mayMiss();
     if (this.#thread && (this.#isAtBottom || isSending)) this.#scroller.scrollTop = this.#scroller.scrollHeight;
   }

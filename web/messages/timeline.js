@@ -11,7 +11,7 @@ import { isAttended, onReturn } from '../lib/attendance.js';
 import { byId, make, perFrame, setText } from '../lib/dom.js';
 import { dayNumber, explain, plural } from '../lib/format.js';
 import { movedTo } from '../make_private/moves.js';
-import { MessageRows, placeOf, scrollUpFor, threadInAddress } from './message_rows.js';
+import { MessageRows, placeOf, scrollUpFor, messageBox, threadInAddress } from './message_rows.js';
 import { arrange, attributedWords } from './message_view.js';
 import { nameText } from '../people/names.js';
 import { viewerClosed } from '../files/attachments.js';
@@ -295,7 +295,7 @@ export class Timeline extends EventTarget {
   }
 
   // After the user has sent a message. A reply in a thread leaves the channel where it is.
-  toEnd() { if (!threadInAddress()) this.showLatest(); }
+  toEnd() { if (!messageBox.thread) this.showLatest(); }
 
   async showLatest() {
     if (this.#hasBegun && !(this.#isReady && this.#reachesEnd)) {
@@ -355,7 +355,7 @@ export class Timeline extends EventTarget {
 
   // The newest message that the user can edit: {sequence, text, hasFiles}. In a thread, one of its replies.
   get lastOwn() {
-    const thread = threadInAddress();
+    const { thread } = messageBox;
     const item = (thread ? this.threadRows() : this.#items).findLast((row) => isPlain(row.message) && this.rows.isByUser(row) &&
       !row.message.interaction && !row.transcript.isDeleted(row.message) && row.sequence !== thread);
     if (!item || !(thread || this.#reachesEnd)) return null;

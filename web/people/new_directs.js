@@ -30,6 +30,10 @@ export function provisionalChannel(channelId) {
 /** @type {(client: import('../raftogram.js').Client, channelId: string) => Promise<import('../raftogram.js').Channel>} */
 export const realChannel = async (client, channelId) => (await client.call('OpenDirect', { userIds: peopleOf(channelId) }, CALL_OPTIONS)).channel;
 
+/** @type {(channels: import('../channels/channels.js').Channels, userIds: string[]) => string} The listed id, or a provisional one. */
+export const directIdOf = (channels, userIds) =>
+  channels.directWith(userIds)?.channelId ?? PREFIX + [tab.name, ...userIds.filter((userId) => userId !== tab.name).sort()].join(SEPARATOR);
+
 /**
  * Resolves to the id under which to write to these people.
  * @param {{client: import('../raftogram.js').Client, channels: import('../channels/channels.js').Channels}} parts
@@ -39,5 +43,5 @@ export const realChannel = async (client, channelId) => (await client.call('Open
 export async function openDirect({ client, channels }, userIds) {
   const opened = await promptly(() => client.call('OpenDirect', { userIds }, CALL_OPTIONS));
   if (opened) channels.add(opened.channel, true);
-  return (opened?.channel ?? channels.directWith(userIds))?.channelId ?? PREFIX + [tab.name, ...userIds.filter((userId) => userId !== tab.name).sort()].join(SEPARATOR);
+  return opened?.channel.channelId ?? directIdOf(channels, userIds);
 }

@@ -13,8 +13,8 @@ export function office() {
   const pages = [];
   let browser;
   const scene = {
-    async open(client, address) {
-      pages.push(await scene.team.open(browser, client, address, WITHOUT_WORKER));
+    async open(client, address, options = {}) {
+      pages.push(await scene.team.open(browser, client, address, { ...WITHOUT_WORKER, ...options }));
       return pages.at(-1);
     },
 

@@ -1,0 +1,78 @@
+// Long: four pages, and waits for previews to be read again.
+// Forwarding a message, and what each reader then sees.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { PHONE } from '../lib/demo.mjs';
+import { RETRY, office, press, see } from '../lib/office.mjs';
+import { checkScreen } from '../lib/screens.mjs';
+import { perform } from '../lib/steps.mjs';
+import { Tunnel } from '../lib/tunnel.mjs';
+
+const scene = office();
+const textsIn = async (channelId) => (await scene.ann.call('ReadHistory', { channelId, encoding: 'text' })).messages.map(({ text }) => text);
+
+test('a forward copies nothing, and its preview follows access, edits and deletion under another host name', async (t) => {
+  const { root, ann, bob } = scene;
+  const { channel: { channelId } } = await root.call('CreatePrivateChannel', { name: 'Merger', memberIds: ['ann'] }, RETRY);
+  const first = await root.send({ channelId, text: 'terms' });
+  const { fileId } = await root.upload({ channelId, name: 'plan.png', contentType: 'image/png', data: readFileSync(new URL('../files/samples/located.png', import.meta.url)) });
+  const { sequence } = await root.send({ channelId, text: 'nine million', fileIds: [fileId], targetSequence: first.sequence, inThread: true });
+  const tunnel = await Tunnel.start(scene.team.cluster.nodes[0]);
+  t.after(() => tunnel.close());
+  const page = await scene.open(ann, `#${channelId}/${first.sequence}/thread`, { url: tunnel.url });
+  const row = page.locator('#thread .message', { hasText: 'nine million' });
+  await row.hover();
+  await row.getByRole('button', { name: 'Forward' }).click();
+  await page.keyboard.type('gener');
+  await page.getByRole('searchbox', { name: 'Forward to' }).press('Enter');
+  await see(page, '#forward-warning', 'Only the members of its conversation');
+  await page.keyboard.type('ما رأيك؟');
+  await checkScreen(page, 'forward', '#forward-dialog');
+  await page.keyboard.press('Enter');
+  const reader = await scene.open(bob, '#general');
+  await see(reader, '.link-preview', 'not available to you');
+  const link = `${tunnel.url}?forward=${ann.clusterId.slice(0, 8)}#${channelId}/${first.sequence}/thread/${sequence}`;
+  assert.deepEqual(await textsIn('general'), [`ما رأيك؟\n\n[Forwarded message](${link})`]); // all that push and mail can quote
+
+  await root.call('AddChannelMembers', { channelId, userIds: ['bob'] }, RETRY);
+  await see(reader, '.link-preview:has(image-box img)', /root.*Merger.*In a thread.*nine million/);
+  await checkScreen(reader, 'forwarded', '#messages');
+  await root.send({ channelId, kind: 'EDIT', targetSequence: sequence, text: 'ten million' });
+  await see(reader, '.link-preview', 'ten million');
+  await root.call('RemoveChannelMember', { channelId, userId: 'bob' }, RETRY);
+  await see(reader, '.link-preview', 'not available to you');
+  assert.doesNotMatch(await reader.content(), /million|Merger|plan\.png/);
+
+  await page.click('#channels a[href="#general"]');
+  await see(page, '.link-preview', 'ten million');
+  await page.click(`#channels a[href="#${channelId}"]`);
+  await see(page, '#messages', 'terms');
+  tunnel.enter();
+  await page.reload();
+  await page.click('#channels a[href="#general"]');
+  await see(page, '.link-preview', 'ten million');
+  await root.send({ channelId, kind: 'DELETE', targetSequence: sequence });
+  tunnel.leave();
+  await see(page, '.link-preview', 'not available to you');
+});
+
+test('a phone forwards to a new conversation without a connection, and an open code fence does not swallow the link', async (t) => {
+  await scene.channel('news');
+  await scene.bob.send({ channelId: 'news', text: 'we move on Monday' });
+  const tunnel = await Tunnel.start(scene.team.cluster.nodes[0]);
+  t.after(() => tunnel.close());
+  const page = await scene.open(scene.ann, '#news', { url: tunnel.url, viewport: PHONE, hasTouch: true });
+  await perform(page, ['hold=#messages .text']);
+  tunnel.enter();
+  await press(page, 'Forward', '#action-sheet');
+  await page.locator('#forward-dialog .row-button', { hasText: 'bob' }).click();
+  await page.fill('#forward-comment', '```\nsee');
+  await press(page, 'Forward', '#forward-dialog');
+  await see(page, '#send-alerts', 'once you are connected');
+  await press(page, 'Show', '#send-alerts');
+  tunnel.leave();
+  await see(page, '.link-preview', 'we move on Monday');
+  const { channel: { channelId } } = await scene.root.call('MakeChannelPrivate', { channelId: 'news' }, RETRY);
+  await see(page, `.link-preview[href^="#${channelId}"]`);
+});

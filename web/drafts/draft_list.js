@@ -1,0 +1,105 @@
+// All drafts of the user, and the ways to them: "Drafts" in the sidebar, a conversation's pencil, and a line above the
+// message box. They are read from the browser's storage, so there is no second copy to keep in step.
+import { Drafts } from '../compose/drafts.js';
+import { icon, make, part, setText } from '../lib/dom.js';
+import { memory } from '../lib/memory.js';
+import { onDemand } from '../lib/on_demand.js';
+import { threadHash, threadInAddress } from '../messages/message_rows.js';
+import { follow, watch } from '../store/effects.js';
+import { place, slices, tab } from '../store/state.js';
+
+/** @typedef {import('../compose/drafts.js').Entry & {channelId: string}} Text */
+/** @typedef {Text & {uploads: import('../files/upload.js').Upload[]}} Draft */
+
+const sheet = ['../search/search_panel.css', './drafts.css'].map((path) => new URL(path, import.meta.url));
+const withPanel = onDemand(() => import('./drafts_panel.js'), { sheet });
+
+const REDRAW_MS = 150; // not at every keystroke
+
+export class DraftList {
+  parts;
+  #count = make('span', { class: 'drafts-count', id: 'drafts-count' });
+  button = make('button', { type: 'button', class: 'place-row', id: 'drafts-button', hidden: '' }, icon('edit'), 'Drafts', this.#count);
+  #hint = make('a', { class: 'draft-hint', id: 'draft-hint', hidden: '' }, icon('edit'), 'Continue your draft in a thread');
+  #tabs = new BroadcastChannel('raftogram.drafts');
+  /** @type {import('./drafts_panel.js').DraftsPanel | undefined} */
+  #panel;
+  #timer = 0;
+
+  /** @param {import('../app.js').Parts} parts */
+  constructor(parts) {
+    this.parts = parts;
+    const soon = () => { this.#timer ||= window.setTimeout(() => this.draw(), REDRAW_MS); };
+    watch(() => [slices.revisions.version, place.address, tab.isLocked], soon);
+    parts.outbox.files.addEventListener('change', soon);
+    part('composer-text').addEventListener('replace', soon);
+    follow(() => (parts.attention.isOn ? part('saved-button').before(this.button) : part('places').after(this.button)));
+    part('composer').before(this.#hint);
+    this.button.addEventListener('click', () => withPanel(({ DraftsPanel }) => {
+      this.#panel ??= new DraftsPanel(this);
+      this.#panel.toggle();
+    }));
+    part('sidebar').addEventListener('click', (event) => {
+      const channelId = /** @type {Element} */ (event.target).closest('.draft')?.closest('li')?.dataset.channelId;
+      const drafts = channelId && !event.ctrlKey && !event.metaKey ? this.#in(channelId) : [];
+      const last = drafts.at(-1);
+      if (!last || drafts.some(({ thread }) => !thread)) return;
+      event.preventDefault();
+      window.location.hash = threadHash(last.channelId, last.thread);
+    });
+    // A tab has its own copy of what was typed in it, and would store that again when it closes.
+    this.#tabs.onmessage = ({ data }) => { if (data.owner === tab.name) this.#change(data.draft, 'discard'); };
+    // Otherwise this tab's next key would store its older state over a thread's draft of another tab.
+    window.addEventListener('storage', ({ key }) => {
+      const { channelId } = parts.composer.place;
+      if (key?.endsWith(`work.${channelId}`)) parts.composer.drafts?.adoptThreads();
+    });
+  }
+
+  /** @returns {Draft[]} */
+  get all() {
+    const channelIds = new Set([...memory.unfinishedChannelIds, ...this.parts.outbox.files.drafts.map(({ record }) => record.channelId)]);
+    return tab.isLocked ? [] : [...channelIds].flatMap((channelId) => this.#in(channelId));
+  }
+
+  /** @type {(draft: Text, verb: 'discard' | 'restore') => void} A discarded text goes in every tab. */
+  change({ channelId, thread, text, edit, replyTo }, verb) {
+    const draft = { channelId, thread, text, edit, replyTo };
+    this.#change(draft, verb);
+    if (verb === 'discard') this.#tabs.postMessage({ owner: tab.name, draft });
+  }
+
+  draw() {
+    clearTimeout(this.#timer);
+    this.#timer = 0;
+    const { all } = this;
+    const { channelId, thread } = this.parts.composer.place;
+    const here = all.filter((draft) => draft.channelId === channelId);
+    const inBox = here.filter((draft) => draft.edit || draft.thread === thread);
+    // The sidebar would otherwise shift with each message that is typed.
+    this.button.hidden = !this.#panel?.isOpen && all.length === (this.button.hidden ? inBox.length : 0);
+    setText(this.#count, String(all.length || ''));
+    const waiting = threadInAddress() ? undefined : here.findLast((draft) => draft.thread);
+    this.#hint.hidden = !waiting;
+    this.#hint.href = waiting ? threadHash(waiting.channelId, waiting.thread) : '';
+    this.#panel?.draw();
+  }
+
+  /** @type {(draft: Text, verb: 'discard' | 'restore') => void} */
+  #change(draft, verb) {
+    const { composer } = this.parts;
+    new Drafts(memory, draft.channelId)[verb](draft);
+    if (composer.place.channelId === draft.channelId) composer.reload();
+  }
+
+  /** @type {(channelId: string) => Draft[]} */
+  #in(channelId) {
+    const { files } = this.parts.outbox;
+    const entries = Drafts.entriesIn(memory, channelId);
+    for (const { record } of files.drafts) {
+      if (record.channelId === channelId && !entries.some(({ thread }) => thread === record.thread)) entries.push({ thread: record.thread, text: '' });
+    }
+    return entries.map((entry) => ({ ...entry, channelId, uploads: entry.edit ? [] : files.at({ channelId, thread: entry.thread }) }))
+      .filter(({ text, uploads }) => text.trim() !== '' || uploads.length > 0);
+  }
+}
