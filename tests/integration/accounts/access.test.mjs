@@ -52,7 +52,7 @@ const TABLE = {
     SearchMessages: { right: 'read', request: { channelId: 'a', query: 'x' }, on: unary },
     SetCommands: { right: 'users', request: { botId: 'nobody' }, on: unary },
     SetEmoji: { right: 'users', request: { name: 'ours', aliasOf: 'tada' }, on: unary }, // or an account
-    DeleteEmoji: { right: 'users', request: { name: 'ours' }, on: unary },
+    DeleteEmoji: { right: 'users', request: { name: 'none' }, on: unary, isForGuests: true },
     ListEmoji: { right: null, request: {}, on: unary },
     GetEmoji: { right: null, request: { name: 'ours' }, on: unary },
     ListCommands: { right: null, request: {}, on: unary },
