@@ -47,6 +47,8 @@ if(RAFTOGRAM_FRONTEND_HTTP)
           DESTINATION ${CMAKE_INSTALL_DOCDIR}/qrcode-generator RENAME copyright)
   install(FILES web/vendor/signals/LICENSE.txt
           DESTINATION ${CMAKE_INSTALL_DOCDIR}/signals-core RENAME copyright)
+  install(FILES web/vendor/turndown/LICENSE.txt
+          DESTINATION ${CMAKE_INSTALL_DOCDIR}/turndown RENAME copyright)
 endif()
 # raftogramctl has the emoji too.
 install(FILES web/vendor/emoji/LICENSE.txt

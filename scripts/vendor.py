@@ -99,9 +99,13 @@ def signals_files(read: Reader) -> dict[str, str]:
     return {"signals.js": "// @ts-nocheck\n" + text.rstrip() + "\n"}
 
 
+def turndown_files(read: Reader) -> dict[str, str]:
+    return {"turndown.js": "// @ts-nocheck\n" + read("lib/turndown.browser.es.js")}
+
+
 def main() -> None:
     makers = {"emoji": emoji_files, "highlight": highlight_files, "markdown": markdown_files, "qrcode": qrcode_files,
-              "signals": signals_files}
+              "signals": signals_files, "turndown": turndown_files}
     for name, package in json.loads((VENDOR / "packages.json").read_text()).items():
         with tempfile.TemporaryDirectory() as folder, tarfile.open(fetch(package, folder)) as archive:
             read = reader(archive)

@@ -45,6 +45,7 @@ import { whileLoading } from './lib/stand_in.js';
 import { Timeline } from './messages/timeline.js';
 import { TrashControls } from './trash/trash_controls.js';
 import { addressed } from './compose/typed_mentions.js';
+import { outgoing, startMarks } from './writing/marks.js';
 import { watchVersion } from './lib/version_watch.js';
 import { followViewport } from './lib/viewport.js';
 import { Welcome } from './channels/welcome.js';
@@ -192,7 +193,7 @@ const details = new Details({
 });
 const search = new SearchControls({ client, channels, timeline, person, ask: openSearchBox });
 /** @type {CommandRunner} */
-const commands = new CommandRunner({ client, login, channels, details, search, bots: apps.commands, send, goTo, onProfileChange: () => people.renamed() },
+const commands = new CommandRunner({ client, login, channels, details, search, bots: apps.commands, send: sendTyped, goTo, onProfileChange: () => people.renamed() },
   (channelId) => openProvisional(parts, channelId));
 const composer = new Composer({
   client,
@@ -351,9 +352,11 @@ function send(message) {
 }
 
 function forward(subject) {
-  if (person.name) whileLoading(withForward, 'Forward to', ({ openForward }, typed) => openForward(parts, subject, send, typed));
+  if (person.name) whileLoading(withForward, 'Forward to', ({ openForward }, typed) => openForward(parts, subject, sendTyped, typed));
   else person.ask(() => forward(subject));
 }
+
+function sendTyped(message) { return send({ ...message, text: outgoing(message.text) }); }
 
 // Resolves the names in an entry of the outbox, and reports those that notify nobody.
 async function addressMessage(entry, text) {
@@ -460,6 +463,7 @@ afterChange(() => tab.connection.shown, () => outboxView.render());
 timeline.addEventListener('messages', ({ detail }) => { if (detail.some(({ isImported }) => isImported)) channels.suspectImport(); });
 timeline.addEventListener('change', () => outbox.dropShown());
 new DraftList(parts); // eslint-disable-line no-new
+startMarks(parts);
 watchVersion(client);
 watchShares(composer);
 followViewport();

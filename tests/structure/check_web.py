@@ -24,6 +24,7 @@ LAYERS = [
     {"admin_events", "groups", "guests", "mail", "make_private", "notifications", "organization", "policy",
      "emoji", "offline", "renewal", "second_factor", "trash"},
     {"messages"},
+    {"writing"},
     {"compose", "search", "share"},
     {"accounts"},
     {"apps", "channels"},

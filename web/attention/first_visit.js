@@ -21,6 +21,12 @@ async function joinDefaults(attention) {
   }
 }
 
+/** @param {Attention} attention A node lists this default only once `web.visit` is stored. */
+async function loadMarks(attention) {
+  const { preferences } = await attention.parts.client.call('ListPreferences', {}, CALL_OPTIONS);
+  for (const { key, value } of preferences) if (key === 'web.marks.default') attention.preferences.set(key, value);
+}
+
 /**
  * The list of channels has only the levels of the joined ones.
  * @param {Attention} attention
@@ -50,7 +56,7 @@ async function carrySettings(attention) {
 export async function firstVisit(attention) {
   try {
     if (attention.preferences.get('web.visit') === 'first') {
-      await joinDefaults(attention);
+      await Promise.all([loadMarks(attention), joinDefaults(attention)]);
       await attention.prefer('web.visit', 'done');
     }
     await carrySettings(attention);

@@ -12,6 +12,12 @@ import { alertAbout } from './send_alerts.js';
 import { directTypingTo } from '../lib/typing_focus.js';
 import { UploadTray } from '../files/upload_tray.js';
 import { afterChange } from '../store/effects.js';
+import { commandIn } from './commands.js';
+import { mentionFinder } from './typed_mentions.js';
+import { toTyped } from '../markup/typed.js';
+import { isInFence } from '../writing/lines.js';
+import { outgoing } from '../writing/marks.js';
+import { assistWriting } from '../writing/writing.js';
 
 const BYTES_MAX = 65536; // until a node has reported its limit
 const isTouch = window.matchMedia('(pointer: coarse)');
@@ -70,6 +76,7 @@ export class Composer {
       this.#onDraft();
       if (commands.isMessage(this.#field.value) && !this.#drafts.edit) onType();
     });
+    assistWriting({ field: this.#field, host: this.#box, message: () => this.#message(), mentionFinder });
     this.#field.addEventListener('keydown', (event) => this.#pressed(event));
     this.#form.addEventListener('submit', (event) => {
       event.preventDefault();
@@ -143,7 +150,7 @@ export class Composer {
 
   // `message`: {sequence, text, hasFiles}. Returns whether the edit has begun.
   edit(message) {
-    const hasBegun = this.#drafts.beginEdit(message);
+    const hasBegun = this.#drafts.beginEdit({ stored: message.text, ...message, text: toTyped(message.text) });
     this.#render();
     if (!hasBegun) this.#status.notify(`Finish or discard one of your ${EDITS_MAX} unfinished edits first.`);
     return hasBegun;
@@ -189,13 +196,13 @@ export class Composer {
   rewrite({ kind, text, targetSequence, reason, uploads, files = [] }) {
     const hasTarget = targetSequence > 0 && !['TARGET_NOT_FOUND', 'CLUSTER_CHANGED'].includes(reason);
     const isEdit = kind === 'EDIT' && hasTarget && !this.#drafts.has(targetSequence);
-    if (isEdit && this.#drafts.beginEdit({ sequence: targetSequence, text: '' })) {
-      this.#drafts.text = text;
+    if (isEdit && this.#drafts.beginEdit({ sequence: targetSequence, text: '', stored: text })) {
+      this.#drafts.text = toTyped(text);
       this.#render();
     } else {
       if (kind || targetSequence !== this.#drafts.thread) this.#returnToChannel();
       if (!kind && hasTarget && !this.#drafts.replyTo) this.reply({ sequence: targetSequence });
-      this.insert(text);
+      this.insert(toTyped(text));
     }
     for (const upload of this.#files.of({ uploads })) upload.update({ ...this.place, clusterId: this.#memory.clusterId });
     this.#status.notify(files.length > 0 ? `Attach again: ${files.map(({ name }) => name).join(', ')}` : '');
@@ -261,7 +268,7 @@ export class Composer {
       isInThread: place.thread !== 0,
       hasFiles: this.#files.at(place).length > 0,
       isStillOpen: () => this.#isAt(place),
-      post: (text) => this.#post(place, draft, text),
+      post: (text) => this.#post(place, draft, outgoing(text)),
       clear: () => this.#clear(place, draft),
       ask: (...notice) => this.#status.ask(...notice),
       tell: (text) => this.tell(place, text),
@@ -271,12 +278,22 @@ export class Composer {
   // A provisional conversation has got its real id.
   started(oldId, newId) { for (const place of this.#entered) if (place.channelId === oldId) place.channelId = newId; }
 
+  // The message in the box, and the text that would be sent. Most commands send none.
+  #message() {
+    const written = this.#field.value.trimEnd();
+    const edit = this.#drafts?.edit;
+    const { command, rest } = (!edit && commandIn(written)) || {};
+    const isDirect = ['dm', 'msg'].includes(command?.name);
+    const typed = isDirect ? rest.replace(/^\S+\s*/, '') : command?.run ? '' : written;
+    return { typed, text: outgoing(withEmoji(rest && command?.write ? command.write(rest) : typed), edit?.stored ?? edit?.original) };
+  }
+
   #submitEdit(written) {
     const { sequence, original } = this.#drafts.edit;
     const refusal = this.#commands.refusalOfEdit(written, original);
     this.#status.notify(refusal);
     if (refusal) return;
-    if (written !== original.trimEnd() && !this.#onEdit({ channelId: this.#channelId, text: withEmoji(written), targetSequence: sequence, original })) return;
+    if (written !== original.trimEnd() && !this.#onEdit({ channelId: this.#channelId, text: this.#message().text, targetSequence: sequence, original })) return;
     this.#drafts.dropEdit(sequence);
     this.#render();
   }
@@ -313,7 +330,7 @@ export class Composer {
     if (event.key === 'Escape' && isAbout) this.cancel();
     else if (own) this.edit(own);
     // On a touch screen Enter inserts a line break, as users expect there; the button sends.
-    else if (event.key === 'Enter' && !event.shiftKey && !isTouch.matches) this.submit();
+    else if (event.key === 'Enter' && !event.shiftKey && !isTouch.matches && (event.ctrlKey || event.metaKey || !isInFence(this.#field))) this.submit();
     else return;
     event.preventDefault();
     event.stopPropagation(); // this Escape does not also close the thread
@@ -373,8 +390,10 @@ export class Composer {
 
   #changed() {
     const edit = this.#drafts?.edit;
+    this.#form.style.minHeight = `${this.#form.offsetHeight}px`; // or measuring would scroll the messages away from their end
     this.#field.style.height = 'auto';
     if (this.#field.value !== '') this.#field.style.height = `${this.#field.scrollHeight}px`;
+    this.#form.style.minHeight = '';
     const bytes = encoder.encode(this.#field.value).length;
     const bytesMax = Number(this.#client.hello?.maxPayloadBytes) || BYTES_MAX;
     const isLong = bytes > bytesMax;

@@ -2,7 +2,7 @@
 // for each thread. Every change is stored at once, so it survives another channel and a reload.
 
 /** @typedef {{sequence: number, authorId: string}} Target */
-/** @typedef {{sequence: number, text: string, original: string, hasFiles: boolean}} Edit */
+/** @typedef {{sequence: number, text: string, original: string, hasFiles: boolean, stored?: string}} Edit `stored` if that is not `original` */
 /**
  * @typedef {object} Work
  * @property {string} clusterId in which the sequences are valid
@@ -157,14 +157,14 @@ export class Drafts {
 
   /**
    * Begins an edit, or resumes the unfinished one of that message. Returns false if too many are unfinished.
-   * @param {{sequence: number, text: string, hasFiles?: boolean}} message
+   * @param {{sequence: number, text: string, hasFiles?: boolean, stored?: string}} message
    */
-  beginEdit({ sequence, text, hasFiles = false }) {
+  beginEdit({ sequence, text, hasFiles = false, stored = text }) {
     this.pauseEdit();
     const { edits } = this.#work;
     if (!this.has(sequence)) {
       if (edits.length >= EDITS_MAX) return false;
-      edits.push({ sequence, text, original: text, hasFiles });
+      edits.push({ sequence, text, original: text, hasFiles, ...stored !== text && { stored } });
     }
     this.#work.editing = sequence;
     this.#keep();

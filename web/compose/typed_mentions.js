@@ -219,6 +219,12 @@ export async function typedMentions(text, lookUps = new LookUps()) {
   return mentions;
 }
 
+/** Returns typedMentions() for the versions of one draft, which share their look-ups. */
+export function mentionFinder() {
+  const lookUps = new LookUps();
+  return (/** @type {string} */ text) => typedMentions(text, lookUps);
+}
+
 /**
  * What SendMessage gets for a text, and the mentions in it that notify nobody. Without `mentioned`, the node reads the text.
  * @param {string} written

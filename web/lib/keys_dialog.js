@@ -16,7 +16,9 @@ const GROUPS = [
   ]],
   ['In the message box', [
     ['Enter', 'Send'],
-    ['Shift Enter', 'New line'],
+    ['Shift Enter', 'New line, or the next item of a list'],
+    ['Ctrl Enter', 'Send, also from inside a code block'],
+    ['Ctrl Shift V', 'Paste as plain text'],
     ['↑', 'Edit your last message, if the box is empty'],
     ['@ #', 'Name a person or a channel'],
     [':', 'Complete an emoji'],

@@ -19,7 +19,7 @@ const OF_CLUSTER = ['read', 'baselines', 'own', 'places', 'unreadMarks', 'seenRe
 const BY_CHANNEL = ['read', 'baselines', 'own', 'places', 'unreadMarks', 'seenReplies', 'dismissed', 'muted']; // keys of maps
 
 // Keys that say nothing about a user, and those of session.js.
-const IMPERSONAL = /^(theme|nodes|clusterId|clusterChanged|hasAccounts|sharedComputer|organization|session(\/.*)?|note\..*)$/;
+const IMPERSONAL = /^(theme|nodes|clusterId|clusterChanged|marks|hasAccounts|sharedComputer|organization|session(\/.*)?|note\..*)$/;
 
 const SHOWN = /^(draft\..*|work\..*|muted|noticeLevel|notices|seenReplies|hasAccounts|subject)$/s; // views follow these
 
@@ -40,7 +40,7 @@ const nameOf = (key) => key.replace(/^[@~][^/]*\//, '');
 const isDraft = (name) => name.startsWith('draft.');
 const isWork = (name) => name.startsWith('work.');
 const isUnfinished = (name) => isDraft(name) || isWork(name);
-const isPersonal = (name) => isUnfinished(name) || name === 'muted' || name === 'noticeLevel' || OF_CLUSTER.includes(name);
+const isPersonal = (name) => isUnfinished(name) || name === 'muted' || name === 'marks' || name === 'noticeLevel' || OF_CLUSTER.includes(name);
 
 // Makes the running view depend on a value, and on whose it is.
 function tracked(name) {
@@ -220,6 +220,10 @@ export const memory = {
   get hasAccounts() { return read('localStorage', 'hasAccounts', false); },
 
   set hasAccounts(has) { write('localStorage', 'hasAccounts', has || undefined); },
+
+  get marks() { return read('localStorage', 'marks', ''); },
+
+  set marks(marks) { write('localStorage', 'marks', marks); },
 
   get organization() { return read('localStorage', 'organization', {}); },
 

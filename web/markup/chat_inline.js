@@ -4,6 +4,7 @@
 // node/services/attention/mention_text.c must find the same code and escapes.
 import { referenceAt, storedMentionAt } from '../references.js';
 import { shortCodeAt } from './emoji.js';
+import { endsInPath } from './bare_links.js';
 import { addressAt, bracketedAt, labelledAt } from './links.js';
 
 /**
@@ -65,7 +66,7 @@ function takeLink(state, type, length, meta) {
  * __init__ and "*.o _build_/*", and none in **注意：**这.
  * @type {(text: string, at: number) => {can_open: boolean, can_close: boolean, length: number}}
  */
-function flanksOf(text, at) {
+export function flanksOf(text, at) {
   const run = match(RUN, text, at);
   const { length } = run;
   const [before, after] = [characterBefore(text, at), characterAt(text, at + length)];
@@ -176,7 +177,7 @@ function nameAt({ src, pos, delimiters }) {
 /** @type {Rule} */
 function reference(state) {
   const { src, pos, env: { linksLeft, mentioned } } = state;
-  if (linksLeft <= 0 || !'@＠#'.includes(src[pos])) return false;
+  if (linksLeft <= 0 || !'@＠#'.includes(src[pos]) || (src[pos] === '#' && endsInPath(state.pending))) return false;
   const found = mentioned && src[pos] !== '#' ? storedMentionAt(src, pos, mentioned) : src[pos] !== '＠' && nameAt(state);
   return found ? takeLink(state, 'reference', found.text.length, found) : false;
 }

@@ -1,7 +1,7 @@
 // Addresses in a text that are links: only http and https, and only so that no link reads as another host
 // than it leads to.
 
-const LENGTH_MAX = 2048;
+export const LENGTH_MAX = 2048;
 const ENCLOSED_MAX = 8192; // of an address in brackets, such as a dashboard's query
 const BEFORE_MAX = 40; // UTF-16 units that are examined before an address
 

@@ -1,5 +1,6 @@
 // Splits a message into markdown-it's tokens, by the rules of chat_blocks.js and chat_inline.js.
 import MarkdownIt from '../vendor/markdown/markdown_it.js';
+import { withBareLinks } from './bare_links.js';
 import { chatBlocks } from './chat_blocks.js';
 import { chatInline } from './chat_inline.js';
 
@@ -30,7 +31,7 @@ import { chatInline } from './chat_inline.js';
 // Of one message; what would give more stays text.
 const SIGNS_MAX = 5000;
 const LINKS_MAX = 200;
-const CELLS_MAX = 1000;
+export const CELLS_MAX = 1000;
 
 // IRC's codes for bold, italics and the like, and for colors with their numbers. A browser would draw them as boxes.
 // eslint-disable-next-line no-control-regex
@@ -77,6 +78,6 @@ export class Parser {
     const tokens = [];
     library.inline.parse(text, library, env, tokens);
     if (isLabel) env.linksLeft = linksLeft;
-    return tokens;
+    return isLabel ? tokens : withBareLinks(tokens, env);
   }
 }

@@ -1,6 +1,6 @@
 // Recognises the tables of GitHub's Markdown: a row of headings, a row of dashes, and rows of cells between bars.
 
-const COLUMNS_MAX = 30;
+export const COLUMNS_MAX = 30;
 
 /** @param {string} line */
 const cellsOf = (line) => line.trim().replace(/^\||(?<!\\)\|$/g, '').split(/(?<!\\)\|/);

@@ -58,6 +58,7 @@ const changeProfile = (method) => async ({ client, people }, params) => {
 const KINDS = {
   save: { failure: () => 'Your saved messages were not changed', send: ({ attention }, { value }, { key }) => attention.prefer(key, value) },
   theme: { failure: () => 'The theme was not stored', send: ({ attention }, { theme }) => attention.prefer('web.theme', theme) },
+  marks: { failure: () => 'The setting for Slack’s marks was not stored', send: ({ attention }, { marks }) => attention.prefer('web.marks', marks) },
   arrange: { failure: () => 'Your sidebar was not changed', send: ({ sidebar }, steps) => sidebar.arranger.store(steps) },
   listed: {
     failure: ({ isListed }) => (isListed ? 'You have not joined the channel' : 'You have not left the conversation'),

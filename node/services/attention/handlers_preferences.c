@@ -1,6 +1,7 @@
 /* SetPreference and ListPreferences: what clients keep for the caller, on all of their devices. */
 #include "base/errors.h"
 #include "chat/attention/preferences.h"
+#include "chat/import/origin.h"
 #include "dispatch/handler.h"
 
 #include <stdlib.h>
@@ -75,6 +76,34 @@ static int add_row(void *context, const struct preference *preference)
     return 0;
 }
 
+static bool has_row(const Raftogram__V1__ListPreferencesResponse *response, const char *key)
+{
+    for (size_t i = 0; i < response->n_preferences; i++) {
+        if (strcmp(response->preferences[i]->key, key) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Tells the web UI whether its user has come from Slack, until it has stored the setting. */
+static int add_default_marks(struct work *work, Raftogram__V1__ListPreferencesResponse *response)
+{
+    const char *key = "web.marks.default";
+    const bool is_decided = has_row(response, "web.marks") || has_row(response, key);
+    if (is_decided || !has_row(response, "web.visit") ||
+        response->n_preferences == PREFERENCES_MAX) {
+        return 0;
+    }
+    enum origin origin = ORIGIN_UNKNOWN;
+    const int rc = chat_find_origin(work->dispatch->chat, subject_of(work), &origin);
+    if (rc != 0 || origin == ORIGIN_UNKNOWN) {
+        return rc;
+    }
+    const char *marks = origin == ORIGIN_SLACK ? "slack" : "markdown";
+    return add_row(response, &(struct preference){bytes_of_text(key), bytes_of_text(marks)});
+}
+
 static int compare_rows(const void *a, const void *b)
 {
     return strcmp((*(Raftogram__V1__Preference *const *)a)->key,
@@ -88,6 +117,9 @@ static void list_read(struct work *work)
         RAFTOGRAM__V1__LIST_PREFERENCES_RESPONSE__INIT;
     response.preferences = rows;
     int rc = chat_walk_preferences(work->dispatch->chat, subject_of(work), add_row, &response);
+    if (rc == 0) {
+        rc = add_default_marks(work, &response);
+    }
     if (rc == 0) {
         qsort((void *)rows, response.n_preferences, sizeof(Raftogram__V1__Preference *),
               compare_rows);

@@ -224,10 +224,10 @@ test('names and channels after their signs are references', () => {
   const found = (text) => [...elements(nodesOf(text))].map((element) => textOf([element]));
   assert.deepEqual(found('@ann, look at #release-planning.'), ['@ann', '#release-planning']);
   assert.deepEqual(found('(@Dana Okonkwo-Lindström’s idea) @dana okonkwo-lindström!'), ['@Dana Okonkwo-Lindström', '@dana okonkwo-lindström']);
-  assert.deepEqual(found('bo@example.org C# @ # a#b http://a.example/#x@y'), ['http://a.example/#x@y']);
+  assert.deepEqual(found('bo@example.org C# @ # a#b http://a.example/#x@y'), ['bo@example.org', 'http://a.example/#x@y']);
   assert.deepEqual(found('`@ann` @ann@example.org'), ['@ann', '@ann@example.org']);
   assert.equal(referenceAt('@dana okonkwo-lindström', 0).name, 'Dana Okonkwo-Lindström');
-  assert.deepEqual(found('x.example/@ann @Dana Okonkwo-Lindström-Berg'), ['@Dana']);
+  assert.deepEqual(found('x.example/@ann @Dana Okonkwo-Lindström-Berg'), ['x.example/@ann', '@Dana']);
 });
 
 // The same cases as in tests/unit/chat/messages/mentions_test.c: the cluster counts by this rule.

@@ -32,6 +32,7 @@ const runsOf = (nodes, facts = {}) => nodes.flatMap((node) => {
   if (typeof node === 'string') return { ...facts, text: node };
   const { name, attributes: { href, mention, channel, class: kind }, children } = node;
   if (name === 'button' || kind === 'link-host') return [];
+  if (href === `mailto:${children[0]}`) return runsOf(children, facts); // the web UI links any mail address in a text
   const inner = runsOf(children, { ...facts, ...href && { link: href }, ...mention && { mention }, ...channel && { channel },
     ...STYLES[name] && { [STYLES[name]]: true } });
   return /^(?:h\d|table)$/.test(name) ? [{ text: `<${name}>` }, ...inner] : inner;

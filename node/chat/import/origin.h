@@ -1,0 +1,17 @@
+/* Finds out whether an import from Slack has brought an account (docs/design/web-writing.md). */
+#ifndef RAFTOGRAM_CHAT_IMPORT_ORIGIN_H
+#define RAFTOGRAM_CHAT_IMPORT_ORIGIN_H
+
+#include "chat/chat.h"
+
+enum origin {
+    ORIGIN_UNKNOWN, /* no imported history was found */
+    ORIGIN_SLACK,
+    ORIGIN_OTHER,
+};
+
+/* For a reader's thread. ORIGIN_SLACK and ORIGIN_OTHER may take a scan, so keep them.
+ * Errors: ERR_CORRUPT, ERR_IO, ERR_NOMEM. */
+int chat_find_origin(struct chat *chat, struct bytes user_id, enum origin *out);
+
+#endif

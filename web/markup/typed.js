@@ -1,0 +1,65 @@
+// Translates between what a person types and the markup that is stored (docs/design/web-writing.md).
+import { flanksOf } from './chat_inline.js';
+import { Parser } from './parser.js';
+
+const CODE = /\\[\\`*~]|(?<!`)(?:`{3,}(?!`)[^]*?`{3,}|(``?)(?!`).+?\1(?!`))/g;
+const ADDRESS = /(?:https?:\/\/|www\.|\w\.[a-z]{2,7}\/)[^\s)>]*[^\s*~.,;:!?)>]/gi;
+const MARKER = /^([ >]*)(?:# +(\S.*)|(\d{1,9})(?=[.)] +\S))/gm;
+const COUNT = /^[\p{Ll}=]|^Of |[:=] *\p{Nd}[\p{Nd}.,]* *$/u; // after a "#" that means "number"
+const SLACK_MARKS = [/\*\*.+?\*\*+|(\*)[^\s*][^*\n]*\*/g, /~~.+?~~+|(?<![\p{L}\p{N}/=])(~)[^\s~/][^~\n]*(?<![\s(])~(?![\p{L}\p{N}~/])/gu];
+
+/** @param {string} text */
+const masked = (text) => text.replace(/[^\n]/g, '\ufffc');
+
+/** @param {string} text Returns it with a placeholder for each character of its code and escapes. Open code stays. */
+export function withoutCode(text) {
+  const lines = text.split('\n');
+  for (const { type, map } of new Parser(text).blocks) {
+    if (type === 'code_block' && map) for (let at = map[0]; at < map[1]; at += 1) lines[at] = masked(lines[at]);
+  }
+  return lines.join('\n').replace(CODE, masked);
+}
+
+/** @param {string} text Returns the markers of headings and numbered items that are probably not meant as such. */
+function doubtfulMarkers(text) {
+  const found = [...withoutCode(text).matchAll(MARKER)];
+  const numbers = new Set(found.map((marker) => Number(marker[3])));
+  const isItem = (/** @type {number} */ n) => numbers.has(n - 1) || numbers.has(n + 1) || (n < 100 && numbers.has(1));
+  return found.filter(([, lead, title, digits]) => !lead.includes('    ') && (title ? COUNT.test(title) : !isItem(Number(digits))))
+    .map(({ index, 1: lead, 3: digits = '' }) => ({ kind: digits, at: index + lead.length + digits.length }));
+}
+
+/** @type {(text: string, pattern: RegExp, stored: string) => string} */
+function withDoubled(text, pattern, stored) {
+  const prose = withoutCode(text).replace(ADDRESS, masked);
+  let [done, at] = ['', 0];
+  for (let found; (found = pattern.exec(prose));) {
+    const { index, 1: sign } = found;
+    const end = pattern.lastIndex;
+    const span = text.slice(index, end);
+    if (sign === '*' && !(flanksOf(prose, index).can_open && flanksOf(prose, end - 1).can_close && prose[index - 1] !== sign && prose[end] !== sign)) {
+      pattern.lastIndex = index + 1;
+    } else if (sign && !stored.replaceAll(sign + sign, '').includes(span)) {
+      done += text.slice(at, index) + sign + span + sign;
+      at = end;
+    }
+  }
+  return done + text.slice(at);
+}
+
+/**
+ * @param {string} typed
+ * @param {{hasSlackMarks?: boolean, stored?: string}} options `stored` is the text before an edit: its marks keep their meaning
+ */
+export function toStored(typed, { hasSlackMarks = false, stored = '' } = {}) {
+  const meant = new Set(doubtfulMarkers(stored).map(({ kind }) => kind));
+  const cuts = doubtfulMarkers(typed).filter(({ kind }) => !meant.has(kind)).map(({ at }) => at);
+  const text = [0, ...cuts].map((at, i) => typed.slice(at, cuts[i])).join('\\');
+  return hasSlackMarks ? SLACK_MARKS.reduce((done, pattern) => withDoubled(done, pattern, stored), text) : text;
+}
+
+/** @param {string} stored Returns it without the backslashes that toStored() puts back. */
+export function toTyped(stored) {
+  const typed = stored.replace(/^([ >]*\d*)\\(?=[#.)] )/gm, '$1');
+  return toStored(typed, { stored }) === stored ? typed : stored;
+}

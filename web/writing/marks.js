@@ -1,0 +1,30 @@
+// The setting for Slack's *bold* and ~strike~. Without an account, the browser keeps it.
+import { part } from '../lib/dom.js';
+import { memory } from '../lib/memory.js';
+import { toStored } from '../markup/typed.js';
+import { actions } from '../store/actions.js';
+import { follow, watch } from '../store/effects.js';
+import { slices, tab } from '../store/state.js';
+
+const { preferences } = slices;
+const chosen = () => actions.get('marks', '')?.args.marks ?? preferences.get('web.marks');
+
+export const hasSlackMarks = () => (chosen() ?? preferences.get('web.marks.default') ?? memory.marks) === 'slack';
+
+/** @type {(typed: string, stored?: string) => string} What is sent. `stored` is the text before an edit. */
+export const outgoing = (typed, stored) => toStored(typed, { hasSlackMarks: hasSlackMarks(), stored });
+
+/** @param {import('../app.js').Parts} parts */
+export function startMarks({ attention }) {
+  const button = part('marks-button');
+  follow(() => button.setAttribute('aria-pressed', String(hasSlackMarks())));
+  button.addEventListener('click', () => {
+    const marks = hasSlackMarks() ? 'markdown' : 'slack';
+    if (attention.isOn) attention.attempt('The setting was not stored', () => actions.submit('marks', '', { marks }));
+    else memory.marks = marks;
+  });
+  // A node works the default out for each list of preferences, until it is stored.
+  watch(() => tab.hasPreferences && !chosen() && preferences.get('web.marks.default'), (marks) => {
+    if (marks) attention.prefer('web.marks', marks).catch(() => {});
+  });
+}
