@@ -3,6 +3,7 @@ import { copiesOf } from '../compose/unsent_files.js';
 import { plainName } from '../files/file_words.js';
 import { saveCopy } from '../files/upload_row.js';
 import { icon, make, setText } from '../lib/dom.js';
+import { withCustomEmoji } from '../markup/emoji_element.js';
 import { button } from '../lib/forms.js';
 import { Panel } from '../lib/panel.js';
 import { readLinked } from '../messages/link_previews.js';
@@ -145,7 +146,7 @@ export class DraftsPanel {
     const href = thread ? threadHash(channelId, thread) : `#${encodeURIComponent(channelId)}`;
     const card = make(isGone ? 'div' : 'a', { class: 'hit', href: isGone ? null : href, draggable: 'false' },
       make('span', { class: 'hit-place' }, make('span', { class: 'hit-channel' }, sign, make('bdi', {}, name)), ' ', edit ? 'Unfinished edit' : thread ? 'In a thread' : ''), ' ',
-      note ? make('span', { class: 'draft-context', dir: 'auto' }, note) : null, ' ',
+      note ? make('span', { class: 'draft-context', dir: 'auto' }, ...withCustomEmoji(note)) : null, ' ',
       make('span', { class: 'hit-text', dir: 'auto' }, text),
       ...uploads.map(({ record }) => make('span', { class: 'hit-file' }, icon('attach', 'File'), make('bdi', {}, plainName(record.name)))));
     if (!isGone) card.addEventListener('click', (/** @type {MouseEvent} */ event) => this.#follow(draft, event));

@@ -5,6 +5,7 @@ import { alertWith } from '../compose/send_alerts.js';
 import { isOfInputMethod } from '../lib/composition.js';
 import { openDialog } from '../lib/dialog.js';
 import { make, setText } from '../lib/dom.js';
+import { withCustomEmoji } from '../markup/emoji_element.js';
 import { field, form } from '../lib/forms.js';
 import { authorOf } from '../lib/story.js';
 import { withEmoji } from '../markup/emoji.js';
@@ -71,7 +72,7 @@ export function openForward(parts, subject, send, typed) {
   const link = linkTo(subject);
   /** @type {HTMLTextAreaElement} */
   const comment = make('textarea', { id: 'forward-comment', rows: '2', dir: 'auto' }, unsent.link === link ? unsent.comment : '');
-  const quote = make('blockquote', { class: 'forward-quote' }, nameElement(authorOf(subject.view.message)), ' ', make('bdi', {}, attributedWords(subject.view)));
+  const quote = make('blockquote', { class: 'forward-quote' }, nameElement(authorOf(subject.view.message)), ' ', make('bdi', {}, ...withCustomEmoji(attributedWords(subject.view))));
   const audience = make('p', { class: 'part-note', role: 'status' });
   const warnings = new MentionWarnings(attention, comment, 'forward');
   const check = () => warnings.check({ text: textOf(comment.value, link), channel: picker.channel });

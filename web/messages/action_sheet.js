@@ -1,6 +1,7 @@
 // The actions of a message on a touch screen: a long press opens them as a sheet at the bottom of the screen.
 import { canSharePhoto } from '../files/attachments.js';
 import { icon, make } from '../lib/dom.js';
+import { withCustomEmoji } from '../markup/emoji_element.js';
 import { attributedWords } from './message_view.js';
 import { nameElement } from '../people/names.js';
 import { authorOf } from '../lib/story.js';
@@ -36,7 +37,7 @@ export function chooseAction({ element, thread }, view, photo) {
   const mayForward = offered.delete('forward');
   const mayDelete = offered.delete('delete');
   dialog.append(make('div', { class: 'sheet-body' },
-    make('p', { class: 'sheet-subject' }, nameElement(authorOf(message)), ' ', make('bdi', {}, attributedWords(view))),
+    make('p', { class: 'sheet-subject' }, nameElement(authorOf(message)), ' ', make('bdi', {}, ...withCustomEmoji(attributedWords(view)))),
     mayReact ? make('div', { class: 'sheet-reactions' }, ...QUICK_REACTIONS.map((reaction) => button({ reaction }, {}, reaction)),
       button({ action: 'react' }, { 'aria-label': 'React with another emoji' }, icon('react'))) : null,
     photo ? make('div', { class: 'sheet-pair' }, button({ verb: 'Save' }, { class: 'sheet-item' }, icon('down'), 'Save photo'),

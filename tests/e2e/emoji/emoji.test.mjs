@@ -84,8 +84,12 @@ test('a member adds a large picture, finds it among many, and deletes it after a
   await page.getByLabel('Search emoji').fill('logo');
   await page.keyboard.press('Enter');
   assert.equal(await page.inputValue('#composer-text'), ':logo: and :logo: ');
+  await image(page, '#composer-preview', 'logo').waitFor();
   await page.press('#composer-text', 'Enter');
   assert.equal(await image(page, '#messages', 'logo').evaluate((element) => element.decode().then(() => element.naturalWidth)), 128);
+  await scene.root.send({ channelId: 'general', text: '@bob nice :logo:' });
+  await page.locator('a, button').filter({ hasText: /^\s*Inbox/ }).first().click();
+  await image(page, '.hit-text', 'logo').waitFor();
 
   await page.click('#emoji-button');
   await press(page, 'Add or delete');
