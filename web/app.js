@@ -58,7 +58,7 @@ import { startOpenChannel } from './shell/open_channel.js';
 import { showStorageWarning } from './shell/storage_warning.js';
 import { setTheme, startThemeSwitch } from './shell/theme_switch.js';
 import { startTitle } from './shell/title.js';
-import { afterChange, flush, follow } from './store/effects.js';
+import { afterChange, flush } from './store/effects.js';
 import { restore, session, store, tab } from './store/state.js';
 import { startActions } from './shell/action_kinds.js';
 import { startAlerts } from './shell/alerts.js';
@@ -66,6 +66,7 @@ import { startInvitation } from './shell/notice_invitation.js';
 import { startHeldCalls } from './shell/held_notices.js';
 import { listProvisional, openProvisional, startProvisional } from './shell/provisional_directs.js';
 import { actions } from './store/actions.js';
+import { forgetUnread, startUnread } from './unread/unread.js';
 
 export { memory, restore, store };
 
@@ -114,11 +115,7 @@ export const timeline = new Timeline({
   allows: (right) => (right !== 'moderate' || login.subject !== '') && conversations.allows(right, timeline.channelId),
   visibleFrom: () => conversations.visibleFrom,
   channelOf: (channelId) => channels.get(channelId),
-  onRead: (channelId, sequence) => {
-    memory.setRead(channelId, sequence);
-    marks.read(channelId, sequence);
-    channels.saw(channelId, sequence);
-  },
+  onRead: (channelId, sequence) => channels.readTo(channelId, sequence),
   onMarked: (channelId) => channels.recount(channelId),
   onMoved: moved,
   onDelivered: (messages) => {
@@ -316,6 +313,7 @@ function withdraw(isGone) {
   sidebar.forget(isGone);
   queueMicrotask(forgetHiddenFiles); // after the caller has taken the messages away
   attention.forget(isGone);
+  forgetUnread(isGone);
   apps.forget(isGone);
   switcher?.refreshSwitcher();
 }
@@ -414,11 +412,6 @@ function outboxChanged() {
   showStorageWarning(parts);
 }
 
-follow(() => { byId('read-all-button').hidden = channels.unread.length === 0 && channels.inbox.unread === 0; });
-byId('read-all-button').addEventListener('click', () => {
-  channels.readAll();
-  attention.readInbox();
-});
 byId('change-error-button').addEventListener('click', () => { byId('change-error').hidden = true; });
 
 // ---- the rest -----------------------------------------------------------------------------------
@@ -457,7 +450,7 @@ const parts = {
   client, login, health, panel, person, people, channels, conversations, attention, sidebar, timeline, composer, outbox, outboxView, search, goTo, openSearchBox,
   noticeSettings, details, departures,
 };
-for (const start of [startActions, startHeldCalls, startProvisional, startAlerts, startInvitation]) start(parts);
+for (const start of [startActions, startHeldCalls, startProvisional, startAlerts, startInvitation, startUnread]) start(parts);
 for (const start of [startNavigation, startOpenChannel, startTitle, startClusterBanner, startNotifying, startKeys, startThemeSwitch, startFileCache]) start(parts);
 afterChange(() => tab.connection.shown, () => outboxView.render());
 timeline.addEventListener('messages', ({ detail }) => { if (detail.some(({ isImported }) => isImported)) channels.suspectImport(); });

@@ -28,7 +28,7 @@ LAYERS = [
     {"compose", "search", "share"},
     {"accounts"},
     {"apps", "channels"},
-    {"admin", "attention"},
+    {"admin", "attention", "unread"},
     {"drafts", "forward"},
     {"shell"},
 ]

@@ -13,6 +13,7 @@ import { ThreadCount } from './thread_count.js';
 import { afterChange, derive, follow, signal, watch } from '../store/effects.js';
 import { place, session, slices, tab } from '../store/state.js';
 import { actions } from '../store/actions.js';
+import { overrides } from '../store/overrides.js';
 
 /** @typedef {import('../raftogram.js').Channel & {isJoined?: boolean}} Channel */
 /**
@@ -34,7 +35,6 @@ const withBrowser = onDemand(() => import('./channel_browser.js'), { sheet });
 const withWarnings = onDemand(() => import('./mention_warnings.js'), { sheet });
 const withFirstVisit = onDemand(() => import('./first_visit.js'), { isOptional: true });
 
-const ENDS_MAX = 2000; // conversations whose last sequence "Mark all as read" stores
 const REFRESH_MS = 60000; // the cluster announces neither preferences nor pins
 const SAVED_MAX = 200; // of an account's 256 preferences
 const MANY = 10; // people, from whom on @channel needs a confirmation
@@ -43,6 +43,8 @@ export const SAVED = 'web.saved/'; // the key of a saved message, before "SEQUEN
 export class Attention {
   parts;
   preferences = slices.preferences;
+  /** @type {(item: import('../store/overrides.js').Item) => void} "Mark all as read" is about to clear it */
+  onCleared = () => {};
   #isRefused = signal(false);
   #writes = 0; // a list that was asked for before a write is out of date
   #savedTimes = derive(() => {
@@ -97,7 +99,7 @@ export class Attention {
   get isOn() { return this.#hasAccount && !this.#isRefused.value; }
 
   /** Changes when the inbox or the followed threads may have. */
-  get threadsState() { return `${this.parts.channels.inbox.changes} ${tab.threadChanges}`; }
+  get threadsState() { return `${this.parts.channels.inbox.changes} ${tab.threadChanges} ${overrides.entries}`; }
 
   /** Whether the joined channels and the preferences are a node's, and not just restored. */
   get isCurrent() { return this.isOn && this.parts.channels.hasListedJoined && tab.hasPreferences && this.preferences.has('web.visit'); }
@@ -105,19 +107,22 @@ export class Attention {
   /** @returns {Channel | undefined} */
   get #channel() { return this.parts.channels.open; }
 
+  /** @returns {Promise<void>} */
+  async loadPreferences() {
+    const writes = this.#writes;
+    const { preferences } = await this.parts.client.call('ListPreferences', {}, CALL_OPTIONS);
+    if (writes !== this.#writes) return this.loadPreferences();
+    this.preferences.replace(preferences.map(({ key, value }) => [key, value]));
+    tab.hasPreferences = true;
+    return undefined;
+  }
+
   /** Loads the preferences. The first write also shows whether all nodes can store them. */
   async refresh() {
     const { client, channels, onTheme } = this.parts;
     if (!this.#hasAccount || client.state !== 'open') return;
-    const writes = this.#writes;
     try {
-      const { preferences } = await client.call('ListPreferences', {}, CALL_OPTIONS);
-      if (writes !== this.#writes) {
-        this.refresh();
-        return;
-      }
-      this.preferences.replace(preferences.map(({ key, value }) => [key, value]));
-      tab.hasPreferences = true;
+      await this.loadPreferences();
       if (!this.preferences.has('web.visit')) await this.prefer('web.visit', 'first');
       this.#isRefused.value = false;
       const theme = this.preferences.get('web.theme');
@@ -160,9 +165,9 @@ export class Attention {
   }
 
   #show() {
-    part('places').hidden = !this.isOn;
+    for (const list of ['inbox', 'threads', 'saved']) part(`${list}-button`).hidden = !this.isOn;
     part('browse-button').hidden = !this.isOn || isGuest();
-    for (const [list, count] of Object.entries({ inbox: this.parts.channels.inbox.unread, threads: tab.isLocked ? 0 : session.threadsUnread })) {
+    for (const [list, count] of Object.entries({ inbox: this.parts.channels.totals.inbox, threads: tab.isLocked ? 0 : session.threadsUnread })) {
       part(`${list}-count`).hidden = count === 0;
       setText(part(`${list}-count`), count > 99 ? '99+' : String(count));
     }
@@ -204,13 +209,6 @@ export class Attention {
    * @param {string} root
    */
   threadChanged(channelId, root) { this.parts.timeline.refreshThread(Number(root), channelId); }
-
-  readInbox() {
-    // The user knows of no later item.
-    const untilMs = tab.isConnected ? Date.now() : tab.disconnectedAtMs;
-    const ends = slices.counts.values().slice(0, ENDS_MAX).map(({ channelId, lastSequence }) => [channelId, lastSequence]);
-    if (session.inboxUnread > 0) this.attempt('The inbox was not marked as read', () => actions.submit('readInbox', '', { untilMs, ends }));
-  }
 
   /** @param {string} channelId */
   join(channelId) { return actions.submit('listed', channelId, { channelId, isListed: true }); }

@@ -7,6 +7,7 @@ import { ChannelCache } from './channel_cache.js';
 import { rowOf } from './list_row.js';
 import { LISTS } from './lists.js';
 import { whenConnected } from '../lib/connection.js';
+import { inPlace, watchPointer } from '../lib/pointer_watch.js';
 
 /** @typedef {keyof typeof LISTS} Name */
 /** @typedef {import('./lists.js').Item} Item */
@@ -28,6 +29,9 @@ export class ListPanel {
   #cache = new ChannelCache();
   /** @type {Map<string, {key: string, channelId: string, element: HTMLElement}>} by all that a row shows */
   #rows = new Map();
+  /** @type {Item[]} as they were loaded; under the pointer, the rows keep their order */
+  #loaded = [];
+  #isPointedAt = watchPointer('#list-items', () => this.#show(this.#loaded.filter((item) => this.#rows.get(JSON.stringify(item))?.element.isConnected)));
   #title = make('span');
   /** @type {HTMLInputElement} */
   #unreadOnly = make('input', { type: 'checkbox' });
@@ -145,7 +149,10 @@ export class ListPanel {
   #show(items) {
     const hadFocus = this.#items.contains(document.activeElement);
     const before = this.#rows;
-    this.#rows = new Map(items.map((item) => {
+    this.#loaded = items;
+    /** @type {Item[]} */
+    const earlier = this.#isPointedAt() ? [...before.values()].map(({ key }) => ({ key, note: '' })) : [];
+    this.#rows = new Map(inPlace(items, earlier, ({ key }) => key).map((item) => {
       const key = JSON.stringify(item);
       return [key, before.get(key) ?? { key: item.key, channelId: item.hit?.channelId ?? '', element: this.#rowOf(item) }];
     }));

@@ -19,9 +19,10 @@ function titleOf(root) {
  * @param {import('../channels/channels.js').Channels} channels
  * @param {(action: () => Promise<unknown>) => void} run
  */
-export function rowOf({ hit, root, href, note, isUnread = false, action }, channels, run) {
+export function rowOf({ hit, root, href, note, isUnread = false, action, onOpen }, channels, run) {
   const row = hit ? hitElement({ editorId: '', ...hit }, [], channels) : make('li', {}, make('p', { class: 'hit' }, GONE));
   if (href) row.querySelector('a')?.setAttribute('href', href);
+  if (onOpen) row.querySelector('a')?.addEventListener('click', onOpen);
   if (root !== undefined) row.querySelector('.hit-place')?.after(' ', titleOf(root));
   if (hit && !hit.message.authorId) row.querySelector('.hit-author')?.remove();
   row.classList.toggle('is-unread', isUnread);

@@ -1,13 +1,17 @@
 // Where the panel's lists come from: the inbox, the followed threads and the saved messages.
 import { plural } from '../lib/format.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
-import { METHOD_NOT_FOUND } from '../messages/history.js';
+import { History, METHOD_NOT_FOUND } from '../messages/history.js';
 import { messageHash, threadHash } from '../messages/message_rows.js';
 import { Transcript } from '../messages/transcript.js';
 import { SAVED } from './attention.js';
 import { cardsOf, marksOf } from './inbox_cards.js';
 import { GONE } from './list_row.js';
 import { actions, followThread, markRead } from '../store/actions.js';
+import { itemOf, overrides } from '../store/overrides.js';
+import { memory } from '../lib/memory.js';
+import { authorOf, hasRow, isPlain } from '../lib/story.js';
+import { session, tab } from '../store/state.js';
 
 /** @typedef {import('./attention.js').Attention} Attention */
 /**
@@ -18,6 +22,7 @@ import { actions, followThread, markRead } from '../store/actions.js';
  * @property {string} [href] if not that of the hit
  * @property {string} note
  * @property {boolean} [isUnread]
+ * @property {() => void} [onOpen]
  * @property {[label: string, run: () => Promise<unknown>]} [action] resolves to false if it is deferred
  */
 /** @typedef {import('./channel_cache.js').ChannelCache<Promise<Item['hit']>>} Cache lasts while the panel is open */
@@ -33,6 +38,7 @@ import { actions, followThread, markRead } from '../store/actions.js';
 
 const PAGE = 100;
 const PAGES_MAX = 10; // in one load
+const DIRECT_ROWS = 5; // in which a direct conversation's newest message of another person is sought
 const EMPTY_PAGES_MAX = 100; // beside those: mentions in channels that the user may not read fill them
 /** @type {Record<string, string>} */
 const REASONS = { MENTION: 'Mentions you', EVERYONE: 'Mentions everybody', REPLY: 'Reply to you', REASON_UNSPECIFIED: '' };
@@ -66,6 +72,16 @@ async function readMessage(client, channelId, sequence) {
 const cachedMessage = ({ parts: { client, channels } }, cache, channelId, sequence) =>
   cache.get(channelId, channels.stateOf([channelId]), sequence, () => readMessage(client, channelId, sequence));
 
+/** @type {WeakSet<object>} */
+const readInCluster = new WeakSet();
+
+/** @param {import('./inbox_cards.js').InboxItem} stored */
+function withOverrides(stored) {
+  const item = { ...stored, isRead: !overrides.isNew(itemOf(stored)) };
+  if (stored.isRead) readInCluster.add(item);
+  return item;
+}
+
 /** @param {number} count */
 const newReplies = (count) => plural(count, 'new reply', 'new replies');
 
@@ -81,40 +97,80 @@ function inboxItem(attention, card, counts) {
   const count = Number(counts?.unread ?? unread.filter(({ message }) => message.threadSequence).length);
   const state = !isUnread ? counts && plural(Number(counts.replyCount), 'reply', 'replies') : count > 0 ? newReplies(count) : 'New';
   const reason = isThread && shown.reason === 'REPLY' ? '' : REASONS[shown.reason];
+  /** @param {import('./inbox_cards.js').InboxItem} item */
+  const open = (item) => overrides.open({ ...itemOf(item), isRead: readInCluster.has(item) });
   async function read() {
-    const isStored = (await Promise.all(marksOf(card).map(markRead))).every(Boolean);
+    const isStored = (await Promise.all(marksOf(card).map((mark) => {
+      if ('rootSequence' in mark) overrides.readThread(channelId, Number(sequence), Number(mark.sequence));
+      // The channel's mark would also pass what the user has not seen.
+      else if (attention.parts.channels.get(channelId)?.unread > 1) return open(unread[unread.length - 1]) ?? tab.isConnected;
+      return markRead(mark);
+    }))).every(Boolean);
+    unread.filter((item) => overrides.isMarked(itemOf(item))).forEach(open);
     if (isStored && isThread) attention.threadChanged(channelId, sequence);
     return isStored;
   }
-  // A thread opens at what is new. Its first message, though, is read only in the channel.
-  const isInChannel = !isThread || unread.at(-1)?.message.sequence === sequence;
+  // A thread opens at a mention, or else at what is new. Its first message, though, is read only in the channel.
+  const oldest = unread.at(-1);
+  const isInChannel = !isThread || oldest?.message.sequence === sequence;
+  const target = isInChannel ? oldest : isUnread && shown.reason !== 'REPLY' ? shown : undefined;
   const thread = threadHash(channelId, Number(sequence));
   return {
     key: `${sequence}/${channelId}`,
     hit: shown,
-    href: isInChannel ? messageHash(channelId, Number(sequence)) : isUnread ? thread : `${thread}/${shown.message.sequence}`,
+    href: isInChannel ? messageHash(channelId, Number(sequence)) : isUnread && (target ?? oldest) === oldest ? thread : `${thread}/${shown.message.sequence}`,
+    onOpen: target && (() => open(target)),
     note: [state, reason].filter(Boolean).join(' · '),
     isUnread,
     action: isUnread ? ['Mark as read', read] : undefined,
   };
 }
 
+/** @param {Attention} attention newest first */
+const unreadDirects = ({ parts: { channels } }) =>
+  channels.unread.filter(({ channelId, isDirect }) => isDirect && !memory.isMuted(channelId)).sort((a, b) => b.lastUnixMs - a.lastUnixMs);
+
+/** @type {WeakMap<Cache, Set<string>>} A direct conversation keeps its card while the panel is open. */
+const shownDirects = new WeakMap();
+
+/** @type {(attention: Attention, cache: Cache, channelId: string) => Promise<Item & {isStale: boolean}>} */
+async function directItem({ parts: { client, channels } }, cache, channelId) {
+  const { unread, lastSequence } = channels.get(channelId);
+  const { value, isStale } = cache.get(channelId, channels.stateOf([channelId]), `direct ${lastSequence}`, async () => {
+    const { messages } = await new History(client, channelId).before(lastSequence + 1, DIRECT_ROWS).catch(() => ({ messages: [] }));
+    const rows = messages.filter((message) => isPlain(message) && hasRow(message) && !message.isDeleted);
+    const newest = rows.findLast((message) => authorOf(message) !== memory.subject) ?? rows.at(-1);
+    return newest && readMessage(client, channelId, newest.sequence);
+  });
+  async function read() {
+    if (memory.unreadMarkIn(channelId)) memory.setUnreadMarkIn(channelId, undefined);
+    channels.readTo(channelId, lastSequence);
+    return tab.isConnected;
+  }
+  const note = unread > 0 ? plural(unread, 'new direct message') : 'Direct message';
+  return { key: channelId, hit: await value, href: `#${encodeURIComponent(channelId)}`, note, isUnread: unread > 0, action: unread > 0 ? ['Mark as read', read] : undefined, isStale };
+}
+
 /** @type {List} */
 const inbox = {
   title: 'Inbox',
-  empty: 'Nothing here. Mentions of you, and replies in the threads that you follow, appear in this list.',
+  empty: 'Nothing here. Unread direct messages, mentions of you, and replies in the threads that you follow, appear in this list.',
   hasUnread: true,
-  stateOf: (attention) => attention.threadsState,
+  stateOf: (attention) => `${attention.threadsState} ${session.overridden.length} ${unreadDirects(attention).map(({ channelId, unread }) => unread + channelId)}`,
   async load(attention, { limit, unreadOnly, cache }) {
-    const { client } = attention.parts;
+    const { client, channels } = attention.parts;
+    const directIds = new Set([...(!unreadOnly && shownDirects.get(cache)) || [], ...unreadDirects(attention).map(({ channelId }) => channelId)].filter((id) => channels.isListed(id)));
+    shownDirects.set(cache, directIds);
+    const directs = Promise.all([...directIds].slice(0, limit).map((channelId) => directItem(attention, cache, channelId)));
+    const hasMarked = session.overridden.some(({ isRead }) => isRead);
     const found = [];
     /** @type {string} */
     let pageToken = '';
     let [pages, emptyPages] = [0, 0];
     do {
       /** @type {import('../raftogram.js').Methods['ListInbox'][1]} */
-      const page = await client.call('ListInbox', { unreadOnly, limit: PAGE, pageToken }, CALL_OPTIONS);
-      found.push(...page.items);
+      const page = await client.call('ListInbox', { unreadOnly: unreadOnly && !hasMarked, limit: PAGE, pageToken }, CALL_OPTIONS);
+      found.push(...page.items.map(withOverrides).filter(({ channelId, message, isRead }) => !(unreadOnly && isRead) && (message.isThreadOnly || !directIds.has(channelId))));
       pageToken = page.nextPageToken;
       if (page.items.length > 0) pages += 1;
       else emptyPages += 1;
@@ -122,11 +178,12 @@ const inbox = {
     const cards = cardsOf(found);
     // One call names most threads. The others are read one by one, as all are from an older node.
     const followed = cards.some(({ isThread }) => isThread) ? await client.call('ListThreads', { limit: PAGE }).catch(() => null) : null;
-    const items = [];
-    let isStale = false;
+    /** @type {Item[]} */
+    const items = [...await directs];
+    let isStale = (await directs).some((item) => item.isStale);
     for (const card of cards.slice(0, limit)) {
       const known = followed?.threads.find(({ channelId, thread }) => channelId === card.channelId && thread.rootSequence === card.sequence);
-      const item = inboxItem(attention, card, known?.thread);
+      const item = inboxItem(attention, card, known && overrides.thread(card.channelId, known.thread));
       items.push(item);
       if (card.shown.message.sequence === card.sequence) continue;
       const cached = known ? null : cachedMessage(attention, cache, card.channelId, card.sequence);
@@ -134,7 +191,7 @@ const inbox = {
       item.root = (known?.root ? { message: known.root, text: known.text } : await cached?.value) ?? null;
     }
     const cut = emptyPages === EMPTY_PAGES_MAX ? FLOODED : CUT;
-    return { items, hasMore: cards.length > limit || (pageToken !== '' && cards.length === limit), isStale, remark: pageToken && cards.length < limit ? cut : '' };
+    return { items, hasMore: Math.max(cards.length, directIds.size) > limit || (pageToken !== '' && cards.length === limit), isStale, remark: pageToken && cards.length < limit ? cut : '' };
   },
 };
 
@@ -145,7 +202,7 @@ const inbox = {
  */
 function threadItem(attention, { channelId, root, text, editorId, thread }) {
   const { rootSequence, lastUnixMs } = thread;
-  const [count, unread] = [Number(thread.replyCount), Number(thread.unread)];
+  const [count, unread] = [Number(thread.replyCount), Number(overrides.thread(channelId, thread).unread)];
   return {
     key: `${rootSequence}/${channelId}`,
     hit: { channelId, editorId, text: root ? text : GONE, message: { ...root, timestampUnixMs: count > 0 ? lastUnixMs : root?.timestampUnixMs ?? Date.now() } },
@@ -168,14 +225,14 @@ const threads = {
     let page = { threads: [], nextPageToken: '', isPartial: false };
     try {
       do {
-        page = await attention.parts.client.call('ListThreads', { unreadOnly, limit: limit - found.length, pageToken: page.nextPageToken }, CALL_OPTIONS);
+        page = await attention.parts.client.call('ListThreads', { unreadOnly: unreadOnly && !session.overridden.some(({ root, isRead }) => root && isRead), limit: limit - found.length, pageToken: page.nextPageToken }, CALL_OPTIONS);
         found.push(...page.threads);
       } while (page.nextPageToken && found.length < limit);
     } catch (/** @type {any} */ error) {
       if (error.code !== METHOD_NOT_FOUND) throw error;
       return { items: [], hasMore: false, remark: NOT_YET };
     }
-    const items = found.map((followed) => threadItem(attention, followed));
+    const items = found.map((followed) => threadItem(attention, followed)).filter(({ isUnread }) => isUnread || !unreadOnly);
     return { items, hasMore: page.nextPageToken !== '', remark: page.isPartial && !unreadOnly ? PARTIAL : '' };
   },
 };

@@ -14,10 +14,11 @@ import { onDemand } from '../lib/on_demand.js';
 import { textBefore } from './read_marks.js';
 import { isAddressed } from '../references.js';
 import { authorOf, threads } from '../lib/story.js';
-import { afterChange, batch, computed, derive, follow } from '../store/effects.js';
+import { afterChange, batch, computed, derive, follow, isEqual } from '../store/effects.js';
 import { place, session, slices, tab } from '../store/state.js';
 import { actions } from '../store/actions.js';
 import { isProvisional, provisionalChannel } from '../people/new_directs.js';
+import { overrides } from '../store/overrides.js';
 
 const withCounts = onDemand(() => import('./message_counts.js'), { isOptional: true });
 
@@ -187,19 +188,29 @@ export class Channels {
   // Grows when stateOf() may have another result.
   get statesVersion() { return counts.version + others.version + tab.polls; }
 
-  // Of all channels: {unread, mentions}. Muted ones count by their mentions only.
+  // Of all channels: {unread, mentions, inbox}. Muted ones count by their mentions only.
   get totals() { return this.#totals.value; }
 
   #sum() {
-    const totals = { unread: 0, mentions: 0 };
-    let directs = 0;
-    for (const { channelId, unread, mentions, isDirect } of this.unread) {
-      totals.unread += this.#memory.isMuted(channelId) ? mentions : unread;
+    const totals = { unread: 0, mentions: 0, inbox: 0 };
+    let [directs, besideDirects] = [0, this.inbox.unread];
+    for (const { channelId, unread, mentions, isDirect, marks } of this.unread) {
+      const isMuted = this.#memory.isMuted(channelId);
+      totals.unread += isMuted ? mentions : unread;
       totals.mentions += mentions;
-      if (isDirect) directs += mentions;
+      if (!isDirect) continue;
+      directs += mentions;
+      if (!isMuted) totals.inbox += mentions;
+      if (marks?.unread > 0) besideDirects = Math.min(besideDirects, session.inboxBesideDirects);
     }
     // The inbox also has threads, and channels that are not listed.
-    totals.mentions = Math.max(totals.mentions, this.inbox.unread, Math.min(this.inbox.unread, session.inboxBesideDirects) + directs);
+    const correction = this.inbox.isFull ? 0 : session.overridden.reduce((sum, item) => {
+      const { isDirect, marks } = counts.get(item.channelId) ?? {};
+      return sum + (isDirect && !item.root ? 0 : overrides.correction(item, marks?.read));
+    }, 0);
+    const inboxWith = (messages) => Math.max(messages, Math.max(this.inbox.unread, besideDirects + messages) + correction);
+    totals.mentions = Math.max(totals.mentions, inboxWith(directs));
+    totals.inbox = session.isJoinedOnly ? inboxWith(totals.inbox) : 0;
     return totals;
   }
 
@@ -461,6 +472,7 @@ export class Channels {
       this.#takeRow(channel, kept[i].unread);
     });
     const moves = ids.map((channelId, i) => [before[i], watch.channels.has(channelId) ? counts.get(channelId)?.marks : null]);
+    if (this.hasListedJoined && moves.some(([from, to], i) => from && (isEqual(from, to) || (overrides.all.has(ids[i]) && from.read !== to?.read)))) tab.repeatedRows += 1;
     this.inbox.take(session.isJoinedOnly ? watch.inboxUnread : 0, moves);
     if (tab.isSwept && (hasNew || moves.some(([from, to]) => uncounted(to) - uncounted(from) >= IMPORT_MIN))) this.suspectImport();
     this.#takeMoves(changes);
@@ -579,14 +591,22 @@ export class Channels {
     }));
   }
 
-  // Marks everything as read.
-  readAll() {
-    const { unread } = this;
+  readTo(channelId, sequence) {
+    this.#memory.setRead(channelId, sequence);
+    this.#marks.read(channelId, sequence);
+    this.saw(channelId, sequence);
+  }
+
+  // Marks as read what `unread` had. The caller removes the overrides.
+  readAll(unread) {
     this.#memory.setAllRead(unread.map(({ channelId, lastSequence }) => ({ channelId, sequence: lastSequence })));
-    batch(() => unread.forEach(({ channelId, lastSequence, marks }) => {
+    this.#memory.keepUnreadMarks(unread.map(({ channelId }) => [channelId]));
+    batch(() => unread.forEach(({ channelId, lastSequence }) => {
+      const channel = this.get(channelId);
+      if (!channel) return;
       this.#marks.read(channelId, lastSequence);
-      if (this.#memory.unreadMarkIn(channelId)) this.#memory.setUnreadMarkIn(channelId, undefined);
-      this.#count({ ...this.get(channelId), marks: marks && { read: lastSequence, last: lastSequence, unread: 0, mentions: 0 } });
+      if (channel.marks?.last <= lastSequence) channel.marks = { read: lastSequence, last: lastSequence, unread: 0, mentions: 0 };
+      this.#count(channel);
     }));
   }
 
@@ -638,9 +658,15 @@ export class Channels {
     channel.unreadInThreads = inThreads?.unread ?? 0;
     channel.mentions += inThreads?.mentions ?? 0;
     channel.unread += channel.unreadInThreads + (this.#memory.unreadMarkIn(channel.channelId)?.count ?? 0);
-    if (channel.isDirect) channel.mentions = channel.unread;
+    channel.mentions = channel.isDirect ? channel.unread : Math.max(0, channel.mentions + this.#overriddenMentions(channel));
     if (this.#confirmed.has(channel.channelId) || listed.has(channel.channelId)) put(channel);
     else others.set(channel.channelId, channel);
+  }
+
+  #overriddenMentions({ channelId, marks }) {
+    const items = overrides.all.has(channelId) ? session.overridden.filter((item) => item.channelId === channelId && item.isMention && !item.root) : [];
+    if (items.length === 0 && !(tab.isConnected && overrides.markIn(channelId))) return this.#memory.unreadMarkIn(channelId)?.mentions ?? 0;
+    return items.reduce((sum, item) => sum + overrides.correction(item, Math.max(marks?.read ?? 0, this.#memory.markIn(channelId))), 0);
   }
 
   // What the user has marked as unread counts again.

@@ -21,7 +21,13 @@ export class InboxCount {
   /** @type {{atMs: number, timer: ReturnType<typeof setTimeout>} | null} */
   #due = null;
 
-  get unread() { return actions.get('readInbox', '')?.isDeferred ? 0 : session.inboxUnread; }
+  /** As the cluster counts, without the overrides. */
+  get unread() {
+    const { isDeferred, args } = actions.get('readInbox', '') ?? {};
+    return isDeferred && args.newestMs !== 0 ? 0 : session.inboxUnread;
+  }
+
+  get isFull() { return this.unread >= UNREAD_MAX; }
 
   get changes() { return tab.inboxChanges; }
 

@@ -6,10 +6,10 @@ import { part, perFrame, setText } from '../lib/dom.js';
 import { explain } from '../lib/format.js';
 import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
-import { watchPointer } from '../lib/pointer_watch.js';
+import { inPlace, watchPointer } from '../lib/pointer_watch.js';
 import { RecentDirects } from './recent_directs.js';
 import { SidebarSection, makeSectionElement } from './sidebar_section.js';
-import { computed, derive, flush, follow, untracked, watch } from '../store/effects.js';
+import { computed, derive, flush, follow, signal, untracked, watch } from '../store/effects.js';
 import { place as open, tab } from '../store/state.js';
 import { actions } from '../store/actions.js';
 
@@ -19,7 +19,9 @@ import { actions } from '../store/actions.js';
 const withMenus = onDemand(() => import('./sidebar_menus.js'), { sheet: new URL('../lib/dialogs.css', import.meta.url) });
 
 /** @type {Record<string, string>} */
-const NAMES = { starred: 'Starred', channels: 'Channels', directs: 'Direct messages' };
+const NAMES = { unread: 'Catch up', starred: 'Starred', channels: 'Channels', directs: 'Direct messages' };
+const PLAIN = 2; // the rank of an unread channel without a mention
+const ROWS_ASSUMED = 10; // until the list has been on the screen
 const MARGIN = 1; // in rows, beside one that is scrolled to: a hint may yet shorten the list
 
 export class Sidebar {
@@ -39,8 +41,19 @@ export class Sidebar {
   #unread = derive(() => new Map(this.#channels.unread.filter(({ channelId, mentions }) => mentions > 0 || !memory.isMuted(channelId))
     .map(({ channelId, mentions }) => [channelId, mentions > 0])));
 
+  /** @type {{value: [channelId: string, rank: number][]}} direct messages first, then mentions, then the rest */
+  #ranked = derive(() => this.#channels.sorted.filter(({ channelId, isDirect }) => this.#unread.value.has(channelId) && !(isDirect && memory.isMuted(channelId)))
+    .map(({ channelId, isDirect }) => /** @type {[string, number]} */ ([channelId, isDirect ? 0 : this.#unread.value.get(channelId) ? 1 : PLAIN])).sort((a, b) => a[1] - b[1]));
+
+  /** @type {Map<string, number>} those of them that stand at the top, because the list does not fit */
+  #lifted = new Map();
+  #capacity = signal(ROWS_ASSUMED);
+  #isTopDue = false; // something for the user was lifted
+  #hasListed = false;
+  #releases = signal(0); // how often the pointer has left
+  #stepped = ''; // the channel that a key has opened
   #isRevealing = false; // the open channel must be visible, until the user scrolls
-  #isPointedAt = watchPointer('#channels', () => this.#render());
+  #isPointedAt = watchPointer('#channels', () => { this.#releases.value += 1; });
   /** @type {{above?: Place, below?: Place}} where the hints lead */
   #hinted = {};
   /** @type {(() => void) | undefined} */
@@ -59,7 +72,11 @@ export class Sidebar {
     this.#attention = attention;
     this.arranger = new Arranger({ client, attention, actions, isListed: this.isListed });
     for (const id of ['channels', 'directs']) this.#sections.set(id, new SidebarSection(id, part(`${id}-part`), this));
-    const soon = perFrame(() => this.#draw(true));
+    const soon = perFrame(() => {
+      const rows = (part('account-button').getBoundingClientRect().top - this.#scroller.getBoundingClientRect().top) / Number(part('channels-part').firstElementChild?.clientHeight);
+      if (rows > 0) this.#capacity.value = Math.floor(rows);
+      this.#draw(true);
+    });
     this.#scroller.addEventListener('scroll', soon, { passive: true });
     const observer = new ResizeObserver(soon);
     for (const id of ['channels', 'sections', 'places']) observer.observe(part(id));
@@ -73,8 +90,8 @@ export class Sidebar {
     part('sidebar-note-close').addEventListener('click', () => this.tell(''));
     part('sidebar-undo').addEventListener('click', () => this.#undo?.());
     watch(() => open.channelId, () => { this.#isRevealing = true; });
-    watch(() => [...this.#groups.value.keys()], (ids) => this.#keepSections(ids));
-    follow(() => this.#render());
+    watch(() => ['unread', ...this.#groups.value.keys()], (ids) => this.#keepSections(ids));
+    follow(() => [this.#releases.value, this.#render()]);
     watch(() => this.arrangement, () => this.#draw(true));
   }
 
@@ -82,6 +99,9 @@ export class Sidebar {
   get canArrange() { return this.#attention.isOn; }
 
   get arrangement() { return this.arranger.arrangement; }
+
+  /** The conversations that want attention, the most urgent first. */
+  get unreadIds() { return this.#ranked.value.map(([channelId]) => channelId); }
 
   /** Whether a conversation may be in the sidebar. */
   isListed = (/** @type {string} */ channelId) => !this.#channels.hasListedJoined || this.#channels.isListed(channelId);
@@ -120,13 +140,16 @@ export class Sidebar {
   }
 
   /**
-   * The conversation above or below the open one, as they are shown.
+   * The conversation above or below the open one, as they are shown, or the nearest unread one.
    * @param {number} step
    */
-  neighbour(step) {
-    const shown = this.#shown;
-    const index = shown.findIndex(({ channelId }) => channelId === open.channelId);
-    return shown.at(index < 0 ? Math.min(step, 0) : (index + step) % shown.length)?.channelId ?? null;
+  neighbour(step, isUnread = false) {
+    const shown = this.#shown.map(({ channelId }) => channelId);
+    const unread = new Set(this.unreadIds);
+    const ids = isUnread ? [...new Set([...shown, ...unread])].filter((id) => unread.has(id) || id === open.channelId) : shown;
+    const index = ids.indexOf(open.channelId ?? '');
+    this.#stepped = ids.at(index < 0 ? Math.min(step, 0) : (index + step) % ids.length) ?? '';
+    return this.#stepped || null;
   }
 
   /** @param {string} channelId */
@@ -155,25 +178,49 @@ export class Sidebar {
       .map(({ channelId }) => this.#channels.about(channelId)));
   }
 
+  /** @type {(id: string) => Listed[]} */
+  #channelsOf(id) { return id === 'directs' ? this.#directs.value : this.#groups.value.get(id) ?? []; }
+
+  /** @param {boolean} isHeld The open conversation keeps its place until it is left, read or not. */
+  #lift(isHeld) {
+    const [before, current] = [this.#lifted, open.channelId ?? ''];
+    const rows = [...this.#groups.value.keys()].reduce((sum, id) =>
+      sum + 1 + this.#channelsOf(id).filter(({ channelId }) => !this.arrangement.folded.has(id) || this.#unread.value.has(channelId)).length, 0);
+    const wanted = rows > this.#capacity.value ? this.#ranked.value.filter(([channelId]) => channelId !== current) : [];
+    if (!isHeld) this.#lifted = new Map([...wanted, ...[...before].filter(([channelId]) => channelId === current)]);
+    this.#isTopDue ||= [...this.#lifted].some(([channelId, rank]) => rank < (before.get(channelId) ?? PLAIN) || !this.#hasListed);
+    const rankOf = (/** @type {Listed} */ { channelId }) => this.#lifted.get(channelId) ?? -1;
+    return tab.isLocked ? [] : this.#channels.sorted.filter((channel) => rankOf(channel) >= 0).sort((a, b) => rankOf(a) - rankOf(b));
+  }
+
   // Places the rows, each of which draws itself.
   #render() {
     const { arrangement } = this;
     const { sorted, isLoaded, isSwept } = this.#channels;
     const current = open.channelId ?? '';
     let hasMoved = false;
+    const isHeld = this.#isPointedAt();
+    const lifted = this.#lift(isHeld && this.#hasListed);
+    this.#hasListed = isSwept;
+    const focused = this.#scroller.querySelector('li:focus-within');
+    // Without an account there are no sections to leave, so a channel goes to the top of the one list.
+    const liftedTo = (/** @type {string} */ id) => lifted.filter(({ isDirect }) => id === (this.canArrange || isDirect ? 'unread' : 'channels'));
     for (const [id, section] of this.#sections) {
-      const all = this.#groups.value.get(id) ?? [];
-      const channels = id === 'directs' ? this.#directs.value : all;
+      let channels = [...liftedTo(id), ...this.#channelsOf(id).filter(({ channelId }) => !this.#lifted.has(channelId))];
+      if (isHeld && id === 'directs') channels = inPlace(channels, section.rows.items, ({ channelId }) => channelId);
       const name = arrangement.sections.find((own) => own.id === id)?.name ?? NAMES[id];
-      const isUnused = all.length === 0 && (id === 'starred' || (id === 'directs' && !this.#conversations.mayCreate));
+      const isUnused = channels.length === 0 && (id === 'starred' || id === 'unread' || (id === 'directs' && !this.#conversations.mayCreate));
       section.element.toggleAttribute('hidden', isUnused);
-      hasMoved = section.show(channels, { name, isFolded: arrangement.folded.has(id), isHeld: this.#isPointedAt(), unread: this.#unread.value }) || hasMoved;
+      hasMoved = section.show(channels, { name, isFolded: id !== 'unread' && arrangement.folded.has(id), isHeld, unread: this.#unread.value }) || hasMoved;
     }
     part('directs-empty').toggleAttribute('hidden', sorted[0]?.isDirect === true);
     part('channels-empty').toggleAttribute('hidden', !isLoaded || sorted.at(-1)?.isDirect === false);
+    const heading = this.#scroller.querySelector('[data-section=unread]:not([hidden]) h2, #channels-part h2');
+    if (heading?.nextElementSibling !== part('read-all-button')) heading?.after(part('read-all-button'));
     this.#draw(hasMoved);
+    if (focused?.isConnected === false) this.#focus(this.#placeOf(focused.getAttribute('data-channel-id') ?? ''));
     if (!this.#isRevealing) return;
-    this.#reveal(this.#placeOf(current));
+    if (lifted.length === 0 || current === this.#stepped || this.#lifted.has(current)) this.#reveal(this.#placeOf(current));
     this.#isRevealing = !isSwept; // while the list is growing, the open channel moves down
   }
 
@@ -187,14 +234,16 @@ export class Sidebar {
       rows.render(); // ends their views
       element.remove();
     }
-    this.#sections = new Map(ids.map((id) => [id, this.#sections.get(id) ?? new SidebarSection(id, makeSectionElement(id !== 'starred'), this)]));
+    this.#sections = new Map(ids.map((id) => [id, this.#sections.get(id) ?? new SidebarSection(id, makeSectionElement(!Object.hasOwn(NAMES, id)), this)]));
     const holder = part('sections');
     [...this.#sections.values()].forEach(({ element }, i) => { if (holder.children[i] !== element) holder.insertBefore(element, holder.children[i]); });
   }
 
   /** @param {boolean} hasMoved */
   #draw(hasMoved) {
-    if (hasMoved) for (const { rows } of this.#sections.values()) rows.measure();
+    const goesUp = this.#isTopDue && this.#scroller.clientHeight > 0;
+    if (goesUp) [this.#scroller.scrollTop, this.#isTopDue] = [0, false];
+    if (hasMoved || goesUp) for (const { rows } of this.#sections.values()) rows.measure();
     for (const { rows } of this.#sections.values()) rows.render();
     this.#hint();
   }

@@ -12,6 +12,9 @@ import { place, slices } from '../store/state.js';
 
 const UNREAD_MAX = 99; // larger numbers are shown as 99+
 
+/** @param {number} count */
+const capped = (count) => (count > UNREAD_MAX ? `${UNREAD_MAX}+` : String(count));
+
 /** @param {string} label */
 const menuButton = (label) =>
   make('button', { type: 'button', class: 'icon-button menu-button', 'aria-haspopup': 'dialog', 'aria-label': label, title: label }, icon('more'));
@@ -60,8 +63,8 @@ function fillRow(row, { channel, unread, mentions, isCurrent, isMuted, hasDraft,
   const [link, more] = row.children;
   const [, label, draft, mentionMark, mark] = link.children;
   showTitle(/** @type {HTMLElement} */ (label), channel, name || channelId, memory.subject);
-  showCount(mark, unread, unread > UNREAD_MAX ? `${UNREAD_MAX}+` : String(unread), 'unread message');
-  showCount(mentionMark, isDirect ? 0 : mentions, '@', 'mention');
+  showCount(mark, unread, capped(unread), 'unread message');
+  showCount(mentionMark, isDirect ? 0 : mentions, `@${capped(mentions)}`, 'mention');
   draft.toggleAttribute('hidden', !hasDraft);
   if (hasDraft && !draft.firstChild) draft.append(icon('edit', 'Draft')); // icons make rows slow to scroll in
   link.setAttribute('title', isPrivate ? name : name && channelId);
@@ -121,7 +124,7 @@ export class SidebarSection {
    * @returns {boolean} whether the height has changed
    */
   show(channels, { name, isFolded, isHeld, unread }) {
-    const { canArrange } = this.#state;
+    const canArrange = this.#state.canArrange && this.element.dataset.section !== 'unread';
     const held = isHeld && isFolded && this.isFolded ? new Set(this.rows.items.map(({ channelId }) => channelId)) : null;
     const shown = !isFolded ? channels : channels.filter(({ channelId }) => channelId === place.channelId || (held ?? unread).has(channelId));
     this.isFolded = isFolded;

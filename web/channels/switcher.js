@@ -11,6 +11,7 @@ import { ranked } from './switcher_rank.js';
 import { WAITING, whenConnected } from '../lib/connection.js';
 import { tab } from '../store/state.js';
 import { knownAccounts } from '../people/candidates.js';
+import { plural } from '../lib/format.js';
 
 /** @typedef {import('./switcher_rank.js').Candidate & {key: string, content: () => (Node | null)[], choose: () => void}} Choice */
 /**
@@ -37,6 +38,9 @@ const TYPING_PAUSE_MS = 120;
 /** @param {string} text */
 const hint = (text) => make('span', { class: 'switcher-hint' }, text);
 
+/** @type {(unread: number, mentions: number) => string} */
+const badgeText = (unread, mentions) => (mentions > 0 ? plural(mentions, 'mention') : `${unread > 99 ? '99+' : unread} new`);
+
 /**
  * @param {any} channel
  * @param {Parts} parts
@@ -51,7 +55,7 @@ function channelChoice(channel, { channels, timeline, person, goTo }) {
     weight: channelId === timeline.channelId ? -1 : Math.sign(unread) + Math.sign(mentions),
     content: () => [signOf(channel, person.name),
       showTitle(make('span', { class: 'row-name', dir: 'auto' }), channel, name || channelId, person.name), hint(isArchived ? 'Archived' : plainText(topic)),
-      unread > 0 ? make('span', { class: mentions > 0 ? 'count is-urgent' : 'count' }, `${unread > 99 ? '99+' : unread} new`) : null],
+      unread > 0 ? make('span', { class: mentions > 0 ? 'count is-urgent' : 'count' }, badgeText(unread, channel.isDirect ? 0 : mentions)) : null],
     choose: () => goTo(channelId),
   };
 }

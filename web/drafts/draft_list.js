@@ -5,7 +5,7 @@ import { icon, make, part, setText } from '../lib/dom.js';
 import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
 import { threadHash, threadInAddress } from '../messages/message_rows.js';
-import { follow, watch } from '../store/effects.js';
+import { watch } from '../store/effects.js';
 import { place, slices, tab } from '../store/state.js';
 
 /** @typedef {import('../compose/drafts.js').Entry & {channelId: string}} Text */
@@ -33,7 +33,7 @@ export class DraftList {
     watch(() => [slices.revisions.version, place.address, tab.isLocked], soon);
     parts.outbox.files.addEventListener('change', soon);
     part('composer-text').addEventListener('replace', soon);
-    follow(() => (parts.attention.isOn ? part('saved-button').before(this.button) : part('places').after(this.button)));
+    part('saved-button').before(this.button);
     part('composer').before(this.#hint);
     this.button.addEventListener('click', () => withPanel(({ DraftsPanel }) => {
       this.#panel ??= new DraftsPanel(this);

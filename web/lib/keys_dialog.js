@@ -6,6 +6,7 @@ import { closeOnBackdrop, make } from './dom.js';
 const GROUPS = [
   ['Anywhere', [
     ['Alt ↑ ↓', 'The conversation above or below'],
+    ['Alt Shift ↓ ↑', 'The next or previous unread conversation'],
     ['Ctrl K', 'Find a conversation, a person or a message'],
     ['Ctrl Shift F', 'Search messages'],
     ['Ctrl /', 'This list'],

@@ -7,6 +7,7 @@
 import { wellFormed } from './text.js';
 import { session, slices } from '../store/state.js';
 import { actions } from '../store/actions.js';
+import { markEntry, overrides } from '../store/overrides.js';
 
 const PREFIX = 'raftogram.';
 const POSITIONS_MAX = 2000; // channels that were read last; the others have a baseline
@@ -354,10 +355,23 @@ export const memory = {
   // As readIn(), but only what was read here or on another device of the same name.
   markIn(channelId) { return mapOf('read')[keyOf(channelId)] ?? 0; },
 
-  // {sequence, count}: the user has marked that message, and `count` read ones from it on, as unread.
-  unreadMarkIn(channelId) { return mapOf('unreadMarks')[keyOf(channelId)]; },
+  // A Mark of store/overrides.js. This browser keeps those that no account does.
+  unreadMarkIn(channelId) { return mapOf('unreadMarks')[keyOf(channelId)] ?? overrides.markIn(channelId); },
 
-  setUnreadMarkIn(channelId, mark) { writeMap('unreadMarks', put(freshMap('unreadMarks'), channelId, mark)); },
+  setUnreadMarkIn(channelId, mark) {
+    this.keepUnreadMarks([[channelId, session.isJoinedOnly ? undefined : mark]]);
+    if (session.isJoinedOnly) overrides.change([markEntry(channelId, 0, mark)]);
+  },
+
+  // marks: [[channelId, mark]]
+  keepUnreadMarks(marks) {
+    const all = freshMap('unreadMarks');
+    for (const [channelId, mark] of marks) {
+      delete all[keyOf(channelId)];
+      if (mark) all[keyOf(channelId)] = mark;
+    }
+    writeMap('unreadMarks', bounded(all));
+  },
 
   // The replies after the channel's mark that were also sent to the channel, and read in their threads.
   seenRepliesIn(channelId) { return /** @type {number[]} */ (mapOf('seenReplies')[keyOf(channelId)] ?? []); },

@@ -37,3 +37,9 @@ export function watchPointer(selector, onLeft) {
   }, { passive: true });
   return isOver;
 }
+
+/** @type {<Row>(rows: Row[], before: Row[], keyOf: (row: Row) => string) => Row[]} In their earlier order, with the new ones last. */
+export function inPlace(rows, before, keyOf) {
+  const places = new Map(before.map((row, i) => [keyOf(row), i]));
+  return [...rows].sort((a, b) => (places.get(keyOf(a)) ?? places.size) - (places.get(keyOf(b)) ?? places.size));
+}

@@ -3,6 +3,7 @@
 import { isPassing, payloadBytes } from '../raftogram.js';
 import { outage } from '../lib/outage.js';
 import { hasRow, staysInThread } from '../lib/story.js';
+import { overrides } from '../store/overrides.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
 /** @typedef {{messages: StoredMessage[], hasMore: boolean}} Page */
@@ -152,7 +153,7 @@ export class History {
       const page = await this.#call('GetThreads', { rootSequences: roots.slice(i, i + THREAD_ROOTS_MAX).map(String) }).catch(ifTooOld);
       threads.push(...page?.threads ?? []);
     }
-    return threads;
+    return threads.map((thread) => overrides.thread(this.#channelId, thread));
   }
 
   /**

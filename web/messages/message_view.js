@@ -3,7 +3,7 @@ import { payloadBytes } from '../raftogram.js';
 import { attachmentsElement } from '../files/attachments.js';
 import { hasDirectionControls, withoutControls } from '../lib/bidi.js';
 import { directory } from '../people/directory.js';
-import { icon, make, perFrame } from '../lib/dom.js';
+import { icon, make, perFrame, setText } from '../lib/dom.js';
 import { withCustomEmoji } from '../markup/emoji_element.js';
 import { filesExcerpt } from '../files/file_words.js';
 import { byteCount, clockTime, dayName, dayNumber, fullTime, plural } from '../lib/format.js';
@@ -17,6 +17,7 @@ import { authorOf, isMemberChange } from '../lib/story.js';
 import { cut } from '../lib/text.js';
 import { placeFocus } from '../lib/typing_focus.js';
 import { afterChange } from '../store/effects.js';
+import { tab } from '../store/state.js';
 
 const GROUP_MS = 5 * 60 * 1000; // consecutive messages of one author within this time are grouped
 const QUOTED_MAX = 120; // characters of a quoted message
@@ -178,6 +179,18 @@ export function dayAndTime(unixMs) {
   return (date.getFullYear() === now.getFullYear() ? shortTime : datedTime).format(date);
 }
 
+// The margin of a continued message has no room for a date.
+function showTime(time) { setText(time, (time.matches('.is-continued .message-head > *') ? clockTime : dayAndTime)(new Date(time.dateTime))); }
+
+let today = dayNumber(new Date());
+afterChange(() => tab.polls, () => {
+  if (today === dayNumber(new Date())) return;
+  today = dayNumber(new Date());
+  for (const time of document.querySelectorAll(':is(.message, .hit) time')) showTime(time);
+  for (const day of document.querySelectorAll('.divider.day > span:first-child')) setText(day, dayName(new Date(day.closest('.message').querySelector('time').dateTime)));
+  document.dispatchEvent(new Event('newday'));
+});
+
 function threadLinkOf({ count, hasMore, authorIds, lastUnixMs, unread }, href) {
   return make('a', { class: 'thread-link', href },
     ...authorIds.map((authorId) => avatar(authorId)),
@@ -214,7 +227,7 @@ function makeActions(may, hasVersions) {
 export function messageElement(message) {
   const authorId = authorOf(message);
   const date = new Date(Number(message.timestampUnixMs));
-  const time = make('time', { datetime: date.toISOString(), title: fullTime(date) }, clockTime(date));
+  const time = make('time', { datetime: date.toISOString(), title: fullTime(date) }, dayAndTime(date));
   const element = make('li', { class: 'message' },
     avatar(authorId),
     make('div', { class: 'message-body' },
@@ -233,7 +246,7 @@ export function memberChangeElement({ sequence, kind, authorId, text: memberId =
     : [kind === 'JOINED' ? ' added ' : ' removed ', nameElement(memberId)];
   return make('li', { class: 'message member-change', 'data-sequence': sequence, tabindex: '-1' },
     icon(kind === 'JOINED' ? 'invite' : 'leave'),
-    make('p', {}, nameElement(authorId), ...words, ' ', make('time', { datetime: date.toISOString(), title: fullTime(date) }, clockTime(date))));
+    make('p', {}, nameElement(authorId), ...words, ' ', make('time', { datetime: date.toISOString(), title: fullTime(date) }, dayAndTime(date))));
 }
 
 function pendingNote({ note, discard }) {
@@ -307,7 +320,10 @@ export function arrange(element, message, previous, { isUnreadStart = false, isI
   const isNewDay = !previousDate || dayNumber(date) !== dayNumber(previousDate);
   const isContinued = !isNewDay && !isUnreadStart && authorOf(previous) === authorOf(message) && !previous.senderId && !message.senderId &&
     date - previousDate < GROUP_MS && isMemberChange(previous) === isMemberChange(message) && !message.text?.startsWith('/me ');
-  element.classList.toggle('is-continued', isContinued);
+  if (element.classList.contains('is-continued') !== isContinued) {
+    element.classList.toggle('is-continued', isContinued);
+    showTime(element.querySelector('time'));
+  }
   element.querySelector(':scope > .divider')?.remove();
   if (!isNewDay && !isUnreadStart) return;
   const divider = make('div', { class: 'divider' },

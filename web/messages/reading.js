@@ -1,9 +1,10 @@
 // How far the user has read the open channel. The read mark follows what is on the screen. It stays behind unread
 // messages that went by unseen, and behind a message that the user has marked as unread.
-// The cluster's mark only grows, so "Mark as unread" is a second mark that this browser keeps.
+// The cluster's mark only grows, so "Mark as unread" is a second mark: see store/overrides.js.
 import { authorOf, hasRow, isPlain } from '../lib/story.js';
 
 /** @typedef {import('./message_rows.js').Row} Row */
+/** @typedef {import('../store/overrides.js').Mark} Mark */
 /**
  * @typedef {object} Screen
  * @property {Row[]} rows the window of the timeline
@@ -33,6 +34,7 @@ export class Reading {
   /** @type {Set<number>} replies that were read in their threads; the channel forgets them once its mark has passed */
   #seenReplies = new Set();
   #isPinned = false; // marked as unread during this visit
+  #markedFrom = Infinity; // of the mark that this visit knows
   /** The line "New" goes before the first unread message in this range, or any message if `isExact`. */
   #divider = { from: 0, to: 0, isExact: false };
 
@@ -63,6 +65,7 @@ export class Reading {
   begin(counted, latest, isResumed) {
     this.#isPinned = isResumed && this.#mark !== undefined;
     this.#counted = counted;
+    this.#markedFrom = this.#mark?.sequence ?? Infinity;
     const row = counted ?? this.#channel?.marks;
     // This also replaces the browser's assumption that what it first listed was read.
     if (row) this.#memory.setRead(this.#channelId, row.read);
@@ -99,7 +102,7 @@ export class Reading {
    * @returns {number} from where the line applies; 0: there is none
    */
   divide(latest) {
-    if (this.#upTo < latest) this.#divider = { from: this.#upTo + 1, to: latest, isExact: this.#mark !== undefined };
+    if (this.#upTo < latest) this.#divider = { from: this.#upTo + 1, to: latest, isExact: this.#mark !== undefined && !this.#mark.last };
     return this.#divider.from;
   }
 
@@ -111,7 +114,8 @@ export class Reading {
    */
   async seek(transcript, latest) {
     // A count holds up to the end that the cluster knew then.
-    const marks = [this.#channel?.marks, this.#counted].find((row) => row?.unread > 0 && row.last > this.#upTo && !this.#channel?.unreadInThreads);
+    const marks = (this.#mark ? [{ last: this.#mark.last, unread: this.#mark.count }] : [this.#channel?.marks, this.#counted])
+      .find((row) => row?.unread > 0 && row.last > this.#upTo && !this.#channel?.unreadInThreads);
     const range = { after: this.#upTo, last: marks?.last ?? latest, count: marks?.unread ?? Infinity };
     const first = await transcript.history.firstOf(range, (message) => hasRow(message) && this.#counts(message, transcript));
     if (first > 0) this.#passTo(first - 1);
@@ -175,6 +179,9 @@ export class Reading {
    */
   look(screen) {
     const { rows, top, seen, first, firstKept, reachesEnd, isWatched } = screen;
+    const markedFrom = this.#mark?.sequence ?? Infinity;
+    if (markedFrom < this.#markedFrom) this.#pin(markedFrom, this.#channel?.lastSequence ?? seen); // on another device, or by an undo
+    this.#markedFrom = markedFrom;
     if (!this.#mark) { // another tab or device may have read further
       this.#isPinned = false;
       this.#upTo = Math.max(this.#upTo, this.#memory.markIn(this.#channelId), this.#channel?.marks?.read ?? 0);
@@ -201,7 +208,7 @@ export class Reading {
     const mark = this.#mark;
     if (mark && sequence >= mark.sequence) {
       const count = mark.count - passed;
-      this.#setMark(count > 0 && sequence < this.#reported ? { sequence: sequence + 1, count } : undefined);
+      this.#setMark(count > 0 && sequence < this.#reported ? { ...mark, sequence: sequence + 1, count } : undefined);
     }
     this.#upTo = Math.max(this.#upTo, sequence);
     if (sequence <= this.#reported) return;
@@ -214,26 +221,34 @@ export class Reading {
    * @param {Row} row
    * @param {number} latest
    */
-  async markUnread({ sequence, transcript }, latest) {
+  async markUnread({ sequence, transcript, message: { timestampUnixMs } }, latest) {
+    const sinceMs = Number(timestampUnixMs);
     const readUpTo = this.#memory.markIn(this.#channelId); // the cluster counts the messages after it
-    this.#setMark({ sequence, count: sequence <= readUpTo ? 1 : 0 });
-    this.#upTo = Math.min(this.#upTo, sequence - 1);
-    this.#isPinned = true;
-    this.#seenReplies.clear();
-    this.divide(latest);
+    this.#setMark({ sequence, count: sequence <= readUpTo ? 1 : 0, sinceMs });
+    this.#pin(sequence, latest);
     if (sequence >= readUpTo) return;
     const { messages } = await transcript.history.after(sequence, Math.min(MARKED_COUNT_MAX - 1, readUpTo - sequence));
     const later = messages.filter((message) => Number(message.sequence) <= readUpTo && this.#counts(message, transcript));
-    if (this.#mark?.sequence === sequence) this.#setMark({ sequence, count: 1 + later.length });
+    if (this.#mark?.sequence === sequence) this.#setMark({ sequence, count: 1 + later.length, sinceMs });
+  }
+
+  /** @type {(sequence: number, latest: number) => void} */
+  #pin(sequence, latest) {
+    this.#upTo = Math.min(this.#upTo, sequence - 1);
+    this.#reported = Math.max(this.#reported, this.#memory.markIn(this.#channelId));
+    this.#isPinned = true;
+    this.#seenReplies.clear();
+    this.divide(latest);
   }
 
   get #channel() { return this.#channelOf(this.#channelId); }
 
-  /** @returns {{sequence: number, count: number} | undefined} */
+  /** @returns {Mark | undefined} */
   get #mark() { return this.#memory.unreadMarkIn(this.#channelId); }
 
-  /** @param {{sequence: number, count: number} | undefined} mark */
+  /** @param {Mark | undefined} mark */
   #setMark(mark) {
+    this.#markedFrom = mark?.sequence ?? Infinity;
     this.#memory.setUnreadMarkIn(this.#channelId, mark);
     this.#onMarked(this.#channelId);
   }

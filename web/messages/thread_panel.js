@@ -19,6 +19,8 @@ import { outage } from '../lib/outage.js';
 import { WAITING } from '../lib/connection.js';
 import { tab } from '../store/state.js';
 import { afterChange, watch } from '../store/effects.js';
+import { overrides } from '../store/overrides.js';
+import { showTopDay } from './top_day.js';
 
 /** @typedef {'link' | 'new' | 'top' | 'end'} Start `link`: the reply that the address names */
 
@@ -101,6 +103,7 @@ export class ThreadPanel {
     this.#attention = attention;
     timeline.threadRows = () => /** @type {any} */ (this.#thread?.rows ?? []);
     onReturn(() => this.#markRead());
+    showTopDay(this.#scroller);
     this.#client = client;
     this.#channels = channels;
     this.#timeline = timeline;
@@ -249,9 +252,11 @@ export class ThreadPanel {
     return new ThreadReading({
       mark: (sequence) => (sequence > 0 ? markRead({ channelId, rootSequence: root, sequence }).then(() => ({ sequence: String(sequence) }))
         : this.#isKept ? Promise.resolve({ sequence: '0' }) : this.#client.call('MarkRead', { channelId, rootSequence: root, sequence }, { retry: true })),
+      unreadFrom: overrides.markIn(channelId, root)?.sequence,
       me: this.#person.name,
       channelMark: () => this.#timeline.readUpTo,
-      onStored: () => {
+      onStored: (sequence) => {
+        overrides.readThread(channelId, root, sequence);
         this.#timeline.refreshThread(root, channelId);
         this.#thread?.refresh();
       },

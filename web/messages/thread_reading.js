@@ -32,16 +32,17 @@ export class ThreadReading {
    * @param {(sequence: number) => Promise<{sequence: string}>} options.mark calls MarkRead for the thread
    * @param {string} options.me
    * @param {() => number} options.channelMark a reply that is also in the channel may have been read there
-   * @param {() => void} options.onStored
+   * @param {(sequence: number) => void} options.onStored
+   * @param {number} [options.unreadFrom] replies from here on are unread again
    */
-  constructor({ mark, me, channelMark, onStored }) {
+  constructor({ mark, me, channelMark, onStored, unreadFrom = Infinity }) {
     this.#mark = mark;
     this.#me = me;
     this.#channelMark = channelMark;
     this.#onStored = onStored;
     // No method reads a thread's mark. MarkRead returns it, and a mark only grows.
     this.loaded = mark(0).then(({ sequence }) => {
-      this.#upTo = Number(sequence);
+      this.#upTo = Math.min(Number(sequence), unreadFrom - 1);
       this.#stored = this.#upTo;
     }, () => {}); // then all replies count as unread
   }
@@ -96,7 +97,7 @@ export class ThreadReading {
     while (this.#due > this.#stored) {
       this.#stored = this.#due;
       await this.#mark(this.#due).catch(() => {}); // the next mark covers this one
-      this.#onStored();
+      this.#onStored(this.#stored);
     }
     this.#isStoring = false;
   }

@@ -27,6 +27,7 @@ import { isEqual, watch } from '../store/effects.js';
 import { place as open, tab } from '../store/state.js';
 import { redirect } from '../lib/trail.js';
 import { isProvisional } from '../people/new_directs.js';
+import { showTopDay } from './top_day.js';
 
 const PAGE = 50;
 const STEP = 20; // messages read at once while one scrolls: they are laid out in one frame
@@ -140,6 +141,7 @@ export class Timeline extends EventTarget {
     });
     document.addEventListener('visibilitychange', settle);
     onReturn(settle);
+    showTopDay(this.#region);
     outage.addEventListener('change', settle);
     window.addEventListener('pagehide', () => this.#savePlace());
     window.addEventListener('storage', settle); // another tab may have read further

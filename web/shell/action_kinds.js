@@ -16,6 +16,8 @@ import { loadSettings, withChange } from '../notifications/hours.js';
 import { SenderLease } from '../compose/sender_lease.js';
 import { Status } from '../raftogram.js';
 import { nameText } from '../people/names.js';
+import { itemOf } from '../store/overrides.js';
+import { storeOverrides } from '../unread/unread.js';
 
 /** @typedef {import('../app.js').Parts} Parts */
 /** @typedef {import('../store/actions.js').Action} Action */
@@ -37,14 +39,22 @@ async function setListed({ client, channels, attention }, { channelId, isListed,
   return channels.unlist([channelId]);
 }
 
-/** @type {Send} It may become deferred while its first call waits. */
-function readKnownInbox({ client, attention }, { untilMs, ends }) {
+/** @type {Send} It may become deferred, or be undone, while its first call waits. `newestMs`: of the newest item that was asked about. */
+function readKnownInbox({ client, attention }, { untilMs, ends, newestMs }, { id }) {
   const lastSequences = new Map(ends);
+  /** @param {import('../store/overrides.js').Item} item */
+  function isMeant({ channelId, sequence, unixMs }) {
+    const action = actions.get('readInbox', '');
+    if (action?.id !== id) return false;
+    if (newestMs !== undefined) return unixMs <= newestMs;
+    return !action.isDeferred || (lastSequences.has(channelId) ? sequence <= lastSequences.get(channelId) : unixMs <= untilMs);
+  }
   return readInbox(client, CALL_OPTIONS, (mark) => {
     if (mark.rootSequence) attention.threadChanged(mark.channelId, mark.rootSequence);
-  }, ({ channelId, message }) => {
-    if (!actions.get('readInbox', '')?.isDeferred) return true;
-    return lastSequences.has(channelId) ? Number(message.sequence) <= lastSequences.get(channelId) : Number(message.timestampUnixMs) <= untilMs;
+  }, (items) => {
+    const meant = items.filter((item) => isMeant(itemOf(item)));
+    meant.map(itemOf).forEach(attention.onCleared);
+    return meant;
   });
 }
 
@@ -98,6 +108,7 @@ const KINDS = {
       if (isDeferred && mark.rootSequence) attention.threadChanged(mark.channelId, mark.rootSequence);
     },
   },
+  overrides: { failure: () => 'What you marked as read or unread was not stored', send: storeOverrides },
   readInbox: { failure: () => 'The inbox was not marked as read', send: readKnownInbox },
   status: {
     failure: () => 'Your status was not changed',

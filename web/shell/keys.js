@@ -15,8 +15,9 @@ export function startKeys({ sidebar, timeline, composer, goTo, openSearchBox }) 
     if (isOfInputMethod(event) || part('app').hidden) return;
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (event.altKey && step && !document.querySelector('dialog[open]')) {
-      const channelId = sidebar.neighbour(step);
-      if (channelId !== null) goTo(channelId);
+      const channelId = sidebar.neighbour(step, event.shiftKey);
+      if (event.shiftKey && [null, timeline.channelId].includes(channelId)) sidebar.tell('No other conversation is unread.');
+      else if (channelId !== null) goTo(channelId);
       event.preventDefault();
     } else if ((event.ctrlKey || event.metaKey) && !event.shiftKey && !event.altKey && isKeyK(event)) {
       openSearchBox();

@@ -16,6 +16,7 @@ export const session = store.record({ name: 'session', isPersisted: true }, {
   inboxUnread: 0,
   inboxBesideDirects: 0, // the unread items that no direct conversation counts
   threadsUnread: 0,
+  overridden: /** @type {import('./overrides.js').Item[]} */ ([]), // the inbox items that overrides concern
   hasChannels: false, // the first page of the list has arrived
   hasWatch: false, // otherwise the list is polled
   isJoinedOnly: false, // of the list
@@ -73,6 +74,7 @@ export const tab = store.record({ name: 'tab', isPersisted: false }, {
   backups: /** @type {import('../backups/backup_health.js').BackupHealth | undefined} */ (undefined),
   inboxChanges: 0, // grows when the inbox is worth reading again
   threadChanges: 0, // that the inbox may not know of
+  repeatedRows: 0, // grows when the watch repeats a channel, as after a change of the overrides
   polls: 0, // grows when channels outside the list may have changed
   imports: 0, // grows after signs of an import, which also changes what the cluster does not announce
 });

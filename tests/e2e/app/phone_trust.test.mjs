@@ -8,7 +8,7 @@ import { say, shot } from '../lib/browser.mjs';
 import { PHONE } from '../lib/demo.mjs';
 import { openDetails } from '../lib/details.mjs';
 import { RETRY, office, press, see } from '../lib/office.mjs';
-import { fromAccountMenu, searchMessages } from '../lib/sidebar.mjs';
+import { fromAccountMenu, searchMessages, readAll } from '../lib/sidebar.mjs';
 import { makeCuttable } from '../lib/cut_socket.mjs';
 
 const PHOTO = fileURLToPath(new URL('../../../web/push/icon-192.png', import.meta.url));
@@ -124,7 +124,7 @@ test('what is done or opened without a connection ends as it would have with one
     mute: [() => say(page, '/mute'), () => see(page, '#channel-muted'), async () => (await rowOf('general')).notify === 'NONE'],
     status: [() => say(page, '/status away'), () => see(page, 'body', 'Your status is set'), async () => (await ask('GetUsers', { userIds: ['ann'] })).users[0].status?.text === 'away'],
     theme: [() => fromAccountMenu(page, '#theme-button'), () => see(page, '[data-theme=dark]'), () => preference('web.theme')],
-    read: [() => page.click('#read-all-button'), () => gone(page, '#inbox-count'), async () => (await ask('ListInbox', { unreadOnly: true })).items.map(({ text }) => text).join() === '@ann unseen'],
+    read: [() => readAll(page).then(() => page.click('#sidebar-note-close')), () => gone(page, '#inbox-count'), async () => (await ask('ListInbox', { unreadOnly: true })).items.map(({ text }) => text).join() === '@ann unseen'],
     join: [() => go(page, 'new').then(() => page.click('#join-button')), () => see(page, link('new')), async () => (await rowOf('new')).isJoined],
     leave: [() => command('old', '/leave'), () => gone(page, link('old')), async () => !(await rowOf('old')).isJoined],
     'close, then a message': [() => command(bob, '/leave'), () => gone(page, link(bob)), () => page.isVisible(link(bob))],

@@ -8,7 +8,7 @@ import { findings } from '../lib/axe.mjs';
 import { assertNoComplaints, launch, say, shot, texts, visit, WITHOUT_WORKER } from '../lib/browser.mjs';
 import { openDetails, toggleMute } from '../lib/details.mjs';
 import { waitForText } from '../lib/people.mjs';
-import { fromAccountMenu, toggleNotices } from '../lib/sidebar.mjs';
+import { fromAccountMenu, toggleNotices, readAll } from '../lib/sidebar.mjs';
 import { SETUP_CODE, Team } from '../lib/team.mjs';
 
 const RETRY = { retry: true };
@@ -167,7 +167,7 @@ test('a plain reply notifies, unless "do not disturb" is on; "Mark all as read" 
   await root.send({ channelId: 'general', text: 'none', targetSequence: own.sequence });
   await page.waitForFunction(() => window.told.includes('root replies in #General'));
   assert.equal(await page.evaluate(() => window.told.length), 1);
-  await click('Mark all as read');
+  await readAll(page);
   await gone('#inbox-count');
 });
 

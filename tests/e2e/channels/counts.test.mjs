@@ -46,7 +46,7 @@ test('a direct message that mentions the user counts once', async () => {
   await root.send({ channelId, text: '@ann look' });
   await root.send({ channelId, text: 'please' });
   await root.send({ channelId, text: 'in its thread', targetSequence: 1, inThread: true });
-  await page.locator('#inbox-count', { hasText: '2' }).waitFor();
+  await page.locator('#inbox-count', { hasText: '3' }).waitFor();
   await countsAre('(2) @3');
   await ann.call('MarkRead', { channelId, sequence: 3 }, RETRY);
   await countsAre('@1');

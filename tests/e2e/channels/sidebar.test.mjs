@@ -37,16 +37,16 @@ const isStored = (pattern) => until(`a preference like ${pattern}`, async () =>
   (await ann.call('ListPreferences', {})).preferences.some(({ key, value }) => pattern.test(`${key} ${value}`)));
 
 test('a hint leads to an unread conversation out of view, and first to a mention', async () => {
-  await row('c00').waitFor();
-  await bob.send({ channelId: 'c22', text: 'far below' });
+  await row('c00').hover(); // or the unread rows would go to the top
+  await bob.send({ channelId: 'c30', text: 'far below' });
   const [hint, list] = [await button('More unread below').boundingBox(), await page.locator('#channels').boundingBox()];
   assert.ok(hint.y >= list.y + list.height, 'it covers no row');
   await bob.send({ channelId: 'c35', text: '@ann further' });
-  await button('New for you below').click();
+  await button('New for you below').press('Enter');
   await row('c35').locator('a:focus').waitFor();
   await page.locator('#unread-below').waitFor({ state: 'hidden' });
   await bob.send({ channelId: 'c01', text: 'far above' });
-  await button('More unread above').click();
+  await button('More unread above').press('Enter');
   await row('c01').locator('a:focus').waitFor();
 });
 
@@ -88,13 +88,14 @@ test('a section is renamed, deleted and brought back', async () => {
 test('a folded section keeps the open and the unread conversations, and moves no row under the pointer', async () => {
   await row('c03').click();
   await button('Channels').click();
-  await shows('Channels', 'c01,c03,c22,c35');
-  await row('c22').click();
+  await page.mouse.move(700, 300);
+  await shows('Channels', 'c01,c03,c30,c35');
+  await row('c30').click();
   await bob.send({ channelId: 'c10', text: 'meanwhile' });
   await page.locator('.holds-unread').waitFor();
-  await shows('Channels', 'c01,c03,c22,c35');
+  await shows('Channels', 'c01,c03,c30,c35');
   await page.mouse.move(700, 300);
-  await shows('Channels', 'c01,c10,c22,c35');
+  await shows('Channels', 'c01,c10,c30,c35');
 });
 
 test('a phone has the same sidebar, arranges it by touch, and has the search box in a conversation too', async (t) => {

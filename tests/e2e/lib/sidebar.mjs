@@ -23,3 +23,9 @@ export async function searchMessages(page, words) {
   await page.getByRole('option', { name: /^Search messages for/ }).click();
   await page.locator('#search-title', { hasText: words }).waitFor();
 }
+
+// Also from a conversation on a phone.
+export async function readAll(page) {
+  await page.dispatchEvent('#read-all-button', 'click');
+  await page.click('#confirm-dialog [value=yes]');
+}

@@ -146,7 +146,11 @@ test('unread numbers count what others have written, on every device of a name',
   for (let i = 1; i <= 2; i += 1) await send('here', 'Bo', `more ${i}`);
   await ann.locator('#channels').getByRole('listitem').filter({ hasText: 'here' }).getByText('2', { exact: true }).first().waitFor(PATIENCE);
   await ann.getByRole('button', { name: 'Mark all as read' }).click();
+  await ann.getByRole('button', { name: 'Mark as read' }).click();
   await ann.getByRole('button', { name: 'Mark all as read' }).waitFor({ ...PATIENCE, state: 'hidden' });
+  await ann.getByRole('button', { name: 'Undo' }).click();
+  await ann.getByRole('button', { name: /^Unread/ }).click();
+  await ann.getByRole('group', { name: '#here' }).getByText('more 2').waitFor(PATIENCE);
 });
 
 test('a mention is counted apart, shown in the title, and leads to a person and a channel', TIMEOUT, async () => {

@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
 import { blackPng } from '../../integration/lib/images.mjs';
 import { WITHOUT_WORKER, assertNoComplaints, launch, say, visit } from '../lib/browser.mjs';
-import { fromAccountMenu } from '../lib/sidebar.mjs';
+import { fromAccountMenu, readAll } from '../lib/sidebar.mjs';
 import { PASSWORD, SETUP_CODE, Team, join } from '../lib/team.mjs';
 
 const RETRY = { retry: true };
@@ -160,7 +160,8 @@ test('"Mark all as read" after an offline start spares what has arrived unseen, 
   await reload({ isOffline: 'yes' });
   await Promise.all([see('#banner'), see('#back-count')]);
   await root.send({ channelId: 'old', text: '@ann unseen' });
-  await page.locator('#read-all-button').dispatchEvent('click');
+  await readAll(page);
+  await page.click('#sidebar-note-close');
   await page.locator('#back-count').waitFor({ state: 'hidden' });
   await connect();
   await see('#alert-notice');

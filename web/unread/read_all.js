@@ -1,0 +1,98 @@
+// "Mark all as read": the question, and the undo. The cluster's marks move at once, so the undo consists of overrides.
+import { confirmed } from '../lib/confirm.js';
+import { part } from '../lib/dom.js';
+import { plural } from '../lib/format.js';
+import { memory } from '../lib/memory.js';
+import { actions } from '../store/actions.js';
+import { markEntry, overrides } from '../store/overrides.js';
+import { session, slices, tab } from '../store/state.js';
+import { scanInbox } from './inbox_scan.js';
+
+/** @typedef {import('../app.js').Parts} Parts */
+/** @typedef {import('../store/overrides.js').Item} Item */
+/** @typedef {import('../store/overrides.js').Mark} Mark */
+
+const ENDS_MAX = 2000; // conversations whose last sequence the action stores
+
+/** @type {(counts: any) => Mark} The mark that would bring back what is unread in a channel now. */
+export function unreadPart({ channelId, marks, lastSequence, unread, mentions }) {
+  const read = marks ? Math.max(marks.read, memory.markIn(channelId)) : memory.readIn(channelId) ?? 0;
+  return { sequence: Math.min(memory.unreadMarkIn(channelId)?.sequence ?? Infinity, read + 1), count: unread, last: lastSequence, mentions };
+}
+
+/** @type {(items: Item[]) => Item[][]} By channel and thread, each in ascending order and without repeats. */
+export function byPlace(items) {
+  /** @type {Map<string, Map<number, Item>>} */
+  const places = new Map();
+  for (const item of items) {
+    const key = `${item.root}/${item.channelId}`;
+    places.set(key, (places.get(key) ?? new Map()).set(item.sequence, item));
+  }
+  return [...places.values()].map((place) => [...place.values()].sort((a, b) => a.sequence - b.sequence));
+}
+
+/** @type {(place: Item[]) => Mark} */
+export const markOf = (place) => ({ sequence: place[0].sequence, count: place.length, sinceMs: place[0].unixMs, last: place.at(-1)?.sequence });
+
+/** @param {Parts['channels']} channels */
+function question({ unread, totals }) {
+  const messages = plural(unread.reduce((sum, counts) => sum + counts.unread, 0), 'unread message');
+  return [
+    unread.length > 0 && `This clears ${messages} in ${plural(unread.length, 'conversation')}.`,
+    totals.inbox > 99 ? 'Over 99 messages in your inbox will no longer be new.' : totals.inbox > 0 && `${plural(totals.inbox, 'message')} in your inbox will no longer be new.`,
+    'You can undo it afterwards.',
+  ].filter(Boolean).join(' ');
+}
+
+/**
+ * @param {Parts} parts
+ * @param {Map<string, Mark>} marks of the sidebar's channels
+ * @param {Item[]} items that were cleared
+ * @param {number} quietSinceMs for a channel without any
+ */
+function restore({ channels, attention }, marks, items, quietSinceMs) {
+  if (!attention.isOn) {
+    memory.keepUnreadMarks(marks);
+    for (const channelId of marks.keys()) channels.recount(channelId);
+    return;
+  }
+  const places = byPlace(items);
+  session.overridden = places.flat().map((item) => ({ ...item, isRead: item.isRead || !actions.get('readInbox', '') })); // until the next check
+  const sinceIn = (/** @type {string} */ channelId) => places.find(([item]) => item.channelId === channelId && !item.root)?.[0].unixMs ?? quietSinceMs;
+  overrides.change([
+    ...places.map((place) => markEntry(place[0].channelId, place[0].root, markOf(place))),
+    ...[...marks].map(([channelId, mark]) => markEntry(channelId, 0, { ...mark, sinceMs: quietSinceMs && sinceIn(channelId) })),
+  ]);
+}
+
+/** @type {(parts: Parts) => Promise<boolean>} What arrives while the question is open stays unread. */
+export async function askToReadAll(parts) {
+  const { client, channels, attention, sidebar } = parts;
+  if (document.getElementById('confirm-dialog')) return false;
+  const [{ unread }, { entries }, { overridden }] = [channels, overrides, session];
+  const marks = new Map(unread.map((counts) => [counts.channelId, unreadPart(counts)]));
+  const ends = slices.counts.values().slice(0, ENDS_MAX).map(({ channelId, lastSequence }) => [channelId, lastSequence]);
+  const untilMs = tab.isConnected ? Date.now() : tab.disconnectedAtMs; // the user knows of no later item
+  const hasInbox = session.inboxUnread > 0;
+  /** @type {{items: Item[], isWhole: boolean} | undefined} */
+  let found = hasInbox ? undefined : { items: [], isWhole: true };
+  if (hasInbox && tab.isConnected) scanInbox(client, true).then((scan) => { found = scan; }, () => {});
+  if (!await confirmed({ title: 'Mark all as read?', text: question(channels), action: 'Mark as read' })) return false;
+
+  const known = found; // a later response may lack what is marked now
+  const cleared = [...overridden, ...known?.items ?? []];
+  attention.onCleared = (item) => cleared.push(item);
+  overrides.change(entries.filter(([, field]) => field[0] === 'u').map(([channelId, field]) => [channelId, field, null]));
+  channels.readAll(unread);
+  const newestMs = known && (known.items[0]?.unixMs ?? 0);
+  if (hasInbox) attention.attempt('The inbox was not marked as read', () => actions.submit('readInbox', '', { untilMs, ends, newestMs }));
+  sidebar.tell('Everything is marked as read.', () => {
+    sidebar.tell('');
+    const isWaiting = actions.get('readInbox', '') && cleared.length === overridden.length;
+    if (isWaiting) attention.attempt('That was not undone', () => actions.submit('readInbox', '', { untilMs: 0, ends: [], newestMs: 0 }));
+    overrides.change(entries);
+    restore(parts, marks, cleared, known?.isWhole ? untilMs : 0);
+  });
+  part('sidebar-undo').focus();
+  return true;
+}

@@ -1,0 +1,89 @@
+// Catching up: the buttons in the sidebar, and keeping the overrides in step with the account's other devices.
+import { part, setText } from '../lib/dom.js';
+import { explain, tintOf } from '../lib/format.js';
+import { CALL_OPTIONS } from '../lib/forms.js';
+import { memory } from '../lib/memory.js';
+import { onDemand } from '../lib/on_demand.js';
+import { actions, isTransient } from '../store/actions.js';
+import { afterChange, follow, watch } from '../store/effects.js';
+import { PREFIX, entriesOf, merged, overrides, toMark } from '../store/overrides.js';
+import { session, tab } from '../store/state.js';
+
+/** @typedef {import('../app.js').Parts} Parts */
+/** @typedef {import('../store/overrides.js').Entry} Entry */
+
+const load = () => import('./unread_panel.js');
+const withPanel = onDemand(load, { sheet: new URL('./unread.css', import.meta.url) });
+const withCheck = onDemand(load, { isOptional: true });
+
+const PAUSE_MS = 1000; // between two reads that the user has not asked for
+
+/** @type {import('./unread_panel.js').UnreadPanel | undefined} */
+let panel;
+
+/** @param {(channelId: string) => boolean} isGone */
+export const forgetUnread = (isGone) => panel?.forget(isGone);
+
+/** @type {(task: () => unknown) => () => void} Runs it at once, or after the pause if it has just run. */
+export function paced(task) {
+  let calls = 0;
+  return async function run() {
+    if ((calls += 1) > 1) return;
+    await task();
+    setTimeout(() => {
+      const isDue = calls > 1;
+      calls = 0;
+      if (isDue) run();
+    }, PAUSE_MS);
+  };
+}
+
+/** @type {(parts: Parts, args: {entries: Entry[]}) => Promise<void>} Writes them on top of what the cluster has now. */
+export async function storeOverrides({ client, channels, attention, sidebar }, { entries }) {
+  const keyOf = (/** @type {Entry} */ [channelId]) => PREFIX + tintOf(channelId);
+  const { preferences } = await client.call('ListPreferences', {}, CALL_OPTIONS);
+  for (const key of new Set(entries.map(keyOf))) {
+    const own = entries.filter((entry) => keyOf(entry) === key);
+    const all = merged([...entriesOf(preferences.find((other) => other.key === key)?.value ?? ''), ...own]);
+    await attention.prefer(key, all.size > 0 ? JSON.stringify([...all]) : '').catch((error) => {
+      if (isTransient(error)) throw error;
+      memory.keepUnreadMarks(own.filter(([, field]) => field === 'u0').map(([channelId, , value]) => [channelId, value ? toMark(value) : undefined]));
+      sidebar.tell('Your account cannot store more unread marks. Conversations stay unread in this browser only.');
+    });
+  }
+  // Preferences are not announced, but a mark is, even one that does not move.
+  const [channelId] = entries.find(([id]) => channels.isListed(id)) ?? [channels.sorted.at(-1)?.channelId];
+  client.call('MarkRead', { channelId, sequence: 0 }).catch(() => {}); // the other devices also poll
+}
+
+/** @param {Parts} parts */
+export function startUnread(parts) {
+  const { channels, attention, sidebar, timeline } = parts;
+  overrides.change = (news) => {
+    const waiting = memory.actions.find((/** @type {{kind: string}} */ { kind }) => kind === 'overrides')?.args.entries ?? []; // also another tab's
+    const entries = [...new Map([...waiting, ...news].map((entry) => [`${entry[1]}/${entry[0]}`, entry])).values()];
+    if (news.length > 0) actions.submit('overrides', '', { entries }).catch((error) => sidebar.tell(`That was not stored: ${explain(error)}.`));
+  };
+  afterChange(() => tab.repeatedRows, paced(() => attention.loadPreferences().catch(() => {})));
+  window.addEventListener('storage', ({ key }) => { if (!tab.isConnected && key?.endsWith('/actions')) actions.resume(); });
+  watch(() => ({ all: overrides.all, also: [session.overridden, tab.isConnected] }), ({ all }, before) => {
+    for (const channelId of new Set([...all.keys(), ...before?.all.keys() ?? []])) channels.recount(channelId);
+  });
+  watch(() => overrides.entries.filter(([, field]) => /^u[^0]/.test(field)), (threads, before = []) => {
+    for (const [channelId, field] of [...threads, ...before]) timeline.refreshThread(Number(field.slice(1)), channelId);
+  }, []);
+  // A deletion or an edit changes this, and an ordinary message does not.
+  const uncounted = () => [...overrides.all.keys()].map((id) => channels.get(id)?.marks).map((marks) => marks && marks.last - marks.unread);
+  watch(() => overrides.all.size > 0 && attention.isCurrent && [overrides.all, tab.inboxChanges, uncounted()], (isDue) => {
+    if (overrides.all.size === 0) session.overridden = [];
+    if (isDue) withCheck(({ checkSoon }) => checkSoon(parts));
+  }, false);
+  follow(() => {
+    const count = tab.isLocked ? 0 : sidebar.unreadIds.length;
+    part('unread-count').hidden = count === 0;
+    setText(part('unread-count'), count > 99 ? '99+' : String(count));
+    part('read-all-button').hidden = channels.unread.length + channels.totals.inbox === 0;
+  });
+  part('read-all-button').addEventListener('click', () => withPanel(({ askToReadAll }) => askToReadAll(parts)));
+  part('unread-button').addEventListener('click', () => withPanel(({ UnreadPanel }) => (panel ??= new UnreadPanel(parts)).toggle()));
+}

@@ -1,0 +1,154 @@
+// The view of everything unread, and the entry of this folder's part that loads on demand. Groups keep their places
+// while it is open: one that is marked stays, and what arrives waits behind a button.
+import { whenConnected } from '../lib/connection.js';
+import { make, part, setText } from '../lib/dom.js';
+import { plural } from '../lib/format.js';
+import { button, describe } from '../lib/forms.js';
+import { Panel } from '../lib/panel.js';
+import { movedTo } from '../make_private/moves.js';
+import { isPassing } from '../raftogram.js';
+import { afterChange } from '../store/effects.js';
+import { overrides } from '../store/overrides.js';
+import { session, tab } from '../store/state.js';
+import { checkOverrides, scanInbox } from './inbox_scan.js';
+import { askToReadAll, byPlace, markOf, unreadPart } from './read_all.js';
+import { paced } from './unread.js';
+import { UnreadGroup } from './unread_group.js';
+
+export { askToReadAll };
+
+/** @typedef {import('../app.js').Parts} Parts */
+/** @typedef {import('./unread_group.js').Source} Source */
+
+const STEP = 5; // groups
+const GROUPS_MAX = 50; // the first ones make room
+const RELOADS_MAX = 2; // groups, in a second
+const MOVES_MAX = 20; // look-ups in one check
+
+/** @param {Source} source */
+const keyOf = ({ channelId, root, item }) => `${root}/${item?.sequence}/${channelId}`;
+
+/** @param {Parts} parts The overrides of a channel that was made private follow it first, or they would be removed. */
+async function check({ client, channels, timeline }) {
+  for (const channelId of [...overrides.all.keys()].filter((id) => !channels.isListed(id)).slice(0, MOVES_MAX)) {
+    const newId = await client.call('ReadHistory', { channelId, limit: 1 }).then(() => '', (error) => (isPassing(error) ? Promise.reject(error) : movedTo(error)));
+    if (newId) overrides.change(overrides.entries.flatMap(([id, field, value]) => (id === channelId ? [[id, field, null], [newId, field, value]] : [])));
+  }
+  await checkOverrides(client, (channelId) => !channels.hasListedJoined || channels.isListed(channelId) || channelId === timeline.channelId);
+}
+
+/** @type {(() => void) | undefined} */
+let pacedCheck;
+
+/** @param {Parts} parts After a failure, the next change or connection checks again. */
+export const checkSoon = (parts) => (pacedCheck ??= paced(() => check(parts).catch(() => {})))();
+
+export class UnreadPanel {
+  #parts;
+  /** @type {UnreadGroup[]} */
+  #groups = [];
+  /** @type {Set<string>} the groups that have been shown */
+  #keys = new Set();
+  /** @type {{items: import('../store/overrides.js').Item[], isWhole: boolean, changes: number} | undefined} */
+  #inbox;
+  #turn = 0; // so that a busy channel does not take all reloads
+  #status = make('p', { class: 'panel-status', role: 'status' });
+  #list = make('div', { id: 'unread-groups' });
+  #more = button('', () => this.#extend()[0]?.element.querySelector('a')?.focus());
+  #readAll = button('Mark all as read', async () => { if (await askToReadAll(this.#parts)) this.#close(); }, 'text-button');
+  #body = make('div', { class: 'panel-body', tabindex: '-1' }, this.#list, this.#status, this.#more);
+  #panel = new Panel({ name: 'unread', kind: 'list', title: ['Unread'], actions: [this.#readAll], content: [this.#body], onDismiss: () => this.#close() });
+  #followSoon = paced(() => this.#follow());
+
+  /** @param {Parts} parts */
+  constructor(parts) {
+    this.#parts = parts;
+    part('unread-close').setAttribute('aria-label', 'Close the unread messages');
+    afterChange(() => [parts.channels.statesVersion, tab.inboxChanges, session.overridden], this.#followSoon);
+    afterChange(() => [tab.isLocked, tab.name], () => this.#close());
+  }
+
+  toggle() {
+    if (this.#panel.isOpen) {
+      this.#close();
+      return;
+    }
+    this.#panel.open();
+    part('unread-button').setAttribute('aria-expanded', 'true');
+    setText(this.#status, 'Loading…');
+    this.#more.hidden = true;
+    this.#body.focus();
+    this.#follow();
+  }
+
+  #close() {
+    this.#panel.close();
+    part('unread-button').setAttribute('aria-expanded', 'false');
+    this.forget(() => true);
+    this.#keys.clear();
+    this.#inbox = undefined;
+  }
+
+  /** @param {(channelId: string) => boolean} isGone */
+  forget(isGone) {
+    for (const group of this.#groups) if (isGone(group.source.channelId)) group.close();
+    this.#groups = this.#groups.filter(({ element }) => element.isConnected);
+  }
+
+  /** @returns {Source[]} those not shown yet: direct messages, mentions, threads, and then the other channels */
+  get #waiting() {
+    const { channels, sidebar } = this.#parts;
+    const listed = sidebar.unreadIds.map((channelId) => ({ channelId, root: 0, mark: unreadPart(channels.get(channelId)) }));
+    const items = [...session.overridden, ...this.#inbox?.items ?? []].filter((item) => overrides.isNew(item));
+    const others = byPlace(items).flatMap((place) => {
+      const [{ channelId, root }] = place;
+      // After a scan that was cut short, earlier replies may be unread too.
+      if (root) return [{ channelId, root, mark: { ...markOf(place), ...!this.#inbox?.isWhole && { sequence: root + 1 } } }];
+      return listed.some((source) => source.channelId === channelId) ? [] : place.map((item) => ({ channelId, root, item, mark: markOf([item]) }));
+    });
+    return [...listed.filter(({ mark }) => mark.mentions), ...others, ...listed.filter(({ mark }) => !mark.mentions)].filter((source) => !this.#keys.has(keyOf(source)));
+  }
+
+  async #loadInbox() {
+    const { client, channels } = this.#parts;
+    const changes = tab.inboxChanges;
+    if (this.#inbox?.changes === changes) return;
+    const scan = session.inboxUnread > 0 ? await scanInbox(client, true) : { items: [], isWhole: true };
+    await channels.learn([...new Set([...scan.items, ...session.overridden].map(({ channelId }) => channelId))].slice(0, GROUPS_MAX));
+    this.#inbox = { ...scan, changes };
+  }
+
+  async #follow() {
+    if (!this.#panel.isOpen) return;
+    const failure = await whenConnected(this.#status, () => this.#loadInbox()).then(() => '', describe);
+    if (!this.#panel.isOpen) return;
+    if (this.#groups.length === 0) this.#extend();
+    this.#showRest();
+    if (failure) setText(this.#status, failure);
+    const stale = this.#groups.filter(({ state, source }) => state !== this.#parts.channels.stateOf([source.channelId]));
+    for (let i = 0; i < Math.min(RELOADS_MAX, stale.length); i += 1) stale[(this.#turn += 1) % stale.length].load(0);
+    if (stale.length > RELOADS_MAX) this.#followSoon();
+  }
+
+  /** Returns the new groups. */
+  #extend() {
+    const added = this.#waiting.slice(0, STEP).map((source) => new UnreadGroup(this.#parts, source));
+    this.#groups.push(...added);
+    for (const group of this.#groups.splice(0, Math.max(0, this.#groups.length - GROUPS_MAX))) group.close();
+    for (const group of added) {
+      this.#keys.add(keyOf(group.source));
+      this.#list.append(group.element);
+      group.load();
+    }
+    this.#showRest();
+    return added;
+  }
+
+  #showRest() {
+    const { length } = this.#waiting;
+    this.#more.hidden = length === 0;
+    this.#readAll.hidden = part('read-all-button').hidden;
+    setText(this.#more, `Show ${plural(Math.min(length, STEP), 'more conversation')}`);
+    setText(this.#status, length > 0 ? '' : this.#groups.length > 0 ? 'There are no other unread conversations.' : 'You have read everything.');
+  }
+}
