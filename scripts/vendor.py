@@ -24,13 +24,19 @@ MORE_LANGUAGES = ["dockerfile", "nginx", "protobuf"]
 SHORTCODES = ["iamcal", "github"]  # those of Slack and of GitHub
 COMPONENTS = 2  # the group of skin tones and hair styles
 EMOJI_STYLE = 1  # drawn as an emoji without a variation selector
-# What replaces markdown-it's dependencies. They serve rules that web/markup/ turns off, and would triple its size.
+# web/markup/ uses only markdown-it's two tokenizers, and turns these rules off or replaces them.
+MARKDOWN_UNUSED_RULES = {
+    "block": ["table", "code", "fence", "hr", "reference", "html_block", "lheading", "paragraph"],
+    "inline": ["text", "linkify", "newline", "escape", "link", "image", "autolink", "html_inline", "entity"],
+}
+MARKDOWN_UNUSED_FILES = ("helpers/", "renderer.", "rules_core/", "parser_core.", "common/html_", "markdownit.", "index.")
+# What replaces its dependencies, which serve only the unused parts.
 MARKDOWN_IMPORTS = {
     'import * as mdurl from "mdurl";': "const mdurl = null;",
     'import * as ucmicro from "uc.micro";': "const ucmicro = null;",
     'import { decodeHTMLStrict } from "entities";': "const decodeHTMLStrict = null;",
-    'import { LinkifyIt } from "linkify-it";': "class LinkifyIt {}",
-    'import punycode from "punycode.js";': "const punycode = null;",
+    'import { LinkifyIt } from "linkify-it";': "",
+    'import punycode from "punycode.js";': "",
 }
 
 
@@ -76,12 +82,21 @@ def highlight_files(read: Reader) -> dict[str, str]:
     return {f"{name}.js": "// @ts-nocheck\n" + read(path) for name, path in paths.items()}
 
 
+def markdown_section(text: str) -> str:
+    """What is kept of one source file in the package's bundle. The tables of rules still name the unused ones."""
+    rule = re.match(r"// src/rules_(block|inline)/(\w+)\.ts", text)
+    if rule and rule[2] in MARKDOWN_UNUSED_RULES[rule[1]]:
+        return f"const {rule[2]} = null;\n"
+    return "" if text.removeprefix("// src/").startswith(MARKDOWN_UNUSED_FILES) else text
+
+
 def markdown_files(read: Reader) -> dict[str, str]:
     text = read("dist/markdown-it.mjs")
     if set(re.findall(r"^import .*", text, re.MULTILINE)) != MARKDOWN_IMPORTS.keys():
         sys.exit("markdown-it has other dependencies than MARKDOWN_IMPORTS lists")
     text = re.sub(r"^import .*", lambda found: MARKDOWN_IMPORTS[found[0]], text, flags=re.MULTILINE)
-    return {"markdown_it.js": "// @ts-nocheck\n" + re.sub(r"//# sourceMappingURL=.*", "", text).rstrip() + "\n"}
+    text = "".join(map(markdown_section, re.split(r"^(?=// src/)", text, flags=re.MULTILINE)))
+    return {"markdown_it.js": "// @ts-nocheck\n" + text + "export { ParserBlock, ParserInline };\n"}
 
 
 def qrcode_files(read: Reader) -> dict[str, str]:

@@ -1,5 +1,5 @@
 // Splits a message into markdown-it's tokens, by the rules of chat_blocks.js and chat_inline.js.
-import MarkdownIt from '../vendor/markdown/markdown_it.js';
+import { ParserBlock, ParserInline } from '../vendor/markdown/markdown_it.js';
 import { withBareLinks } from './bare_links.js';
 import { chatBlocks } from './chat_blocks.js';
 import { chatInline } from './chat_inline.js';
@@ -38,7 +38,10 @@ export const CELLS_MAX = 1000;
 const IRC_FORMATTING = /[\x02\x0f\x11\x16\x1d-\x1f]|\x03(?:\d\d?(?:,\d\d?)?)?|\x04(?:[\da-f]{6}(?:,[\da-f]{6})?)?/gi;
 const ACTION = /^\/me (?=\S[^\n]*$)/; // as IRC clients send it
 
-const library = /** @type {any} */ (MarkdownIt)().use(chatBlocks).use(chatInline);
+// scripts/vendor.py leaves out the rest of markdown-it, and the rules that these two turn off.
+const library = { block: new ParserBlock(), inline: new ParserInline(), options: { maxNesting: 100 } };
+chatBlocks(library);
+chatInline(library);
 
 export class Parser {
   /** @type {Token[]} */
