@@ -35,40 +35,25 @@ struct carrier {
     size_t origin_count;
     bool has_warned;          /* of a redirect */
     struct buf authorization; /* a header; empty without a token */
-    struct buf emoji_list_url;
     struct downloader *downloader;
     unsigned silences;
     unsigned fetch_silences; /* emoji have another host than files */
     int fd;
 };
 
-static bool is_of_api(const char *path)
+static int read_origin(const char *url, struct fetch_origin *out)
 {
-    return path != NULL && (strcmp(path, "/api") == 0 || strcmp(path, "/api/") == 0);
-}
-
-static int read_origin(struct carrier *carrier, const char *url)
-{
-    struct fetch_origin *out = &carrier->origins[carrier->origin_count++];
     const char *problem = fetch_check_url(url);
     problem = problem != NULL ? problem : fetch_find_origin(url, out);
     const char *path = problem == NULL ? strpbrk(strstr(url, "://") + 3, "/?") : NULL;
-    if (path != NULL && strcmp(path, "/") != 0 && !is_of_api(path)) {
+    if (path != NULL && strcmp(path, "/") != 0) {
         problem = "must have no path, as in " SLACK_FILES_ORIGIN;
     }
     if (problem != NULL) {
         complain("-files-origin %s", problem);
         return EXIT_USAGE;
     }
-    struct buf *list_url = &carrier->emoji_list_url;
-    const char *host = slack_api_host(out->text);
-    if (is_of_api(path)) {
-        buf_reset(list_url);
-        buf_printf(list_url, "%s/api/emoji.list", out->text);
-    } else if (host != NULL && list_url->size == 0) {
-        buf_printf(list_url, "https://%s/api/emoji.list", host);
-    }
-    return buf_failed(list_url) ? importer_fail_without_memory() : 0;
+    return 0;
 }
 
 static const char *origins_of(const struct arguments *arguments)
@@ -81,7 +66,8 @@ static int read_origins(struct carrier *carrier, const char *list)
     for (const char *at = list; carrier->origin_count < ORIGINS_MAX; at++) {
         const size_t size = strcspn(at, ",");
         char *url = strndup(at, size);
-        int code = url != NULL ? read_origin(carrier, url) : importer_fail_without_memory();
+        int code = url != NULL ? read_origin(url, &carrier->origins[carrier->origin_count++])
+                               : importer_fail_without_memory();
         free(url);
         at += size;
         if (code != 0 || *at == '\0') {
@@ -156,7 +142,6 @@ void carrier_destroy(struct carrier *carrier)
     }
     downloader_destroy(carrier->downloader);
     buf_finish(&carrier->authorization);
-    buf_finish(&carrier->emoji_list_url);
     free(carrier);
 }
 
@@ -437,13 +422,6 @@ int carrier_carry(struct carrier *carrier, const char *channel_id, const struct 
 
 /* ---- emoji ---- */
 
-const char *carrier_emoji_list_url(struct carrier *carrier)
-{
-    return carrier->downloader != NULL && carrier->emoji_list_url.size > 0
-               ? buf_text(&carrier->emoji_list_url)
-               : NULL;
-}
-
 static int read_temporary(struct carrier *carrier, struct buf *out)
 {
     char chunk[CHUNK_BYTES];
@@ -463,8 +441,8 @@ static int fail_fetch(struct fetched *out, const char *problem, const char *deta
     return 0;
 }
 
-int carrier_fetch(struct carrier *carrier, const char *url, bool with_token, size_t bytes_max,
-                  struct fetched *out)
+static int fetch(struct carrier *carrier, const char *url, bool with_token, size_t bytes_max,
+                 struct fetched *out)
 {
     *out = (struct fetched){0};
     if (carrier->fetch_silences == SILENCES_MAX) {
@@ -497,4 +475,23 @@ int carrier_fetch(struct carrier *carrier, const char *url, bool with_token, siz
     (void)snprintf(status, sizeof(status), "%d", result.status);
     return result.status == 200 ? read_temporary(carrier, &out->body)
                                 : fail_fetch(out, "the host responds with status ", status);
+}
+
+int carrier_fetch(struct carrier *carrier, const char *url, size_t bytes_max, struct fetched *out)
+{
+    return fetch(carrier, url, trust_of(carrier, url, false) == SLACK_WITH_TOKEN, bytes_max, out);
+}
+
+int carrier_fetch_emoji_list(struct carrier *carrier, size_t bytes_max, struct fetched *out)
+{
+    const char *host = NULL;
+    for (size_t i = 0; i < carrier->origin_count && host == NULL; i++) {
+        host = slack_api_host(carrier->origins[i].text);
+    }
+    char url[sizeof(carrier->origins[0].text) + sizeof("https:///api/emoji.list")];
+    (void)snprintf(url, sizeof(url), "%s%s/api/emoji.list", host != NULL ? "https://" : "",
+                   host != NULL ? host : carrier->origins[0].text);
+    const int code = fetch(carrier, url, true, bytes_max, out);
+    out->may_lack_api = host == NULL;
+    return code;
 }

@@ -26,18 +26,17 @@ struct carried {
 int carrier_carry(struct carrier *carrier, const char *channel_id, const struct source_file *file,
                   struct carried *out);
 
-/* Returns the address of Slack's emoji.list; NULL without a token or an API. */
-const char *carrier_emoji_list_url(struct carrier *carrier);
-
 struct fetched {
     struct buf body;                   /* finish it in every case */
     char problem[REPORT_REASON_BYTES]; /* empty: it has arrived */
     bool is_too_large;
+    bool may_lack_api; /* of the list: the host may serve nothing but files */
 };
 
-/* Downloads into memory, from a host that a file's redirect may reach. The token follows no
- * redirect. Requires a token. */
-int carrier_fetch(struct carrier *carrier, const char *url, bool with_token, size_t bytes_max,
-                  struct fetched *out);
+/* Downloads into memory, from a host that a file's redirect may reach. The token goes only to
+ * -files-origin, and follows no redirect. Requires a token. */
+int carrier_fetch(struct carrier *carrier, const char *url, size_t bytes_max, struct fetched *out);
+/* The same for emoji.list: from Slack if an origin is Slack's, and otherwise from the first one. */
+int carrier_fetch_emoji_list(struct carrier *carrier, size_t bytes_max, struct fetched *out);
 
 #endif

@@ -113,7 +113,7 @@ static int import_hosted(struct importer *importer, struct carrier *carrier, con
     int code = 0;
     const char *problem = emoji_find_name_problem(name);
     if (problem == NULL) {
-        code = carrier_fetch(carrier, url != NULL ? url : "", false, EMOJI_IMAGE_BYTES_MAX, &image);
+        code = carrier_fetch(carrier, url != NULL ? url : "", EMOJI_IMAGE_BYTES_MAX, &image);
         problem = image.is_too_large ? "the image must be at most 256 KiB" : image.problem;
     }
     if (problem[0] != '\0') {
@@ -175,29 +175,34 @@ static int import_listed(struct importer *importer, struct carrier *carrier, jso
 
 static int import_from_slack(struct importer *importer, struct carrier *carrier)
 {
-    const char *url = carrier_emoji_list_url(carrier);
-    if (url == NULL || importer->is_dry_run) {
+    const bool has_token = importer->arguments->files_token_file != NULL;
+    if (!has_token || importer->is_dry_run) {
         importer->report.emoji_note =
-            url == NULL ? "Custom emoji are not in a Slack export. They need -files-token-file, "
-                          "and Slack's host or API in -files-origin."
-                        : "Only the real run asks Slack for its custom emoji.";
+            has_token ? "Only the real run asks Slack for its custom emoji."
+                      : "Custom emoji are not in a Slack export. They need -files-token-file.";
         return 0;
     }
     struct fetched response;
     struct json_error error;
     json_t *root = NULL;
-    int code = carrier_fetch(carrier, url, true, LIST_BYTES_MAX, &response);
+    int code = carrier_fetch_emoji_list(carrier, LIST_BYTES_MAX, &response);
     const char *problem = response.problem;
     if (code == 0 && problem[0] == '\0') {
         (void)json_parse(buf_bytes(&response.body), &root, &error);
         problem = json_string_value(json_object_get(root, "error"));
     }
+    problem = problem != NULL ? problem : "the response is not that of emoji.list";
+    const bool is_refused = json_is_false(json_object_get(root, "ok"));
     if (json_is_object(json_object_get(root, "emoji"))) {
         code = import_listed(importer, carrier, json_object_get(root, "emoji"));
+    } else if (response.may_lack_api && !is_refused) {
+        complain("warning: no custom emoji came from /api/emoji.list at -files-origin: %.160s",
+                 problem);
     } else {
         report_tally(&importer->report, &importer->report.skipped,
-                     "the list of custom emoji; the token needs the scope emoji:read", 1,
-                     problem != NULL ? problem : "the response is not that of emoji.list");
+                     is_refused ? "the list of custom emoji; the token needs the scope emoji:read"
+                                : "the list of custom emoji; run the import again",
+                     1, problem);
     }
     json_decref(root);
     buf_finish(&response.body);

@@ -17,6 +17,8 @@
 #define SIGNS "*_~\\(-+>.)/#" /* those of all plain text */
 #define WIDE_AT "＠"
 #define SHORT_CODE_BYTES_MAX 62
+#define SHORT_CODE_SIGNS "abcdefghijklmnopqrstuvwxyz0123456789_+-"
+#define CODES_BEFORE_BYTES_MAX 180 /* the web UI looks back by 200 */
 #define NAME_BYTES_MAX 100
 #define BARE_ADDRESS_BYTES_MAX 2000
 #define HOST_PART_BYTES_MAX 63
@@ -423,10 +425,43 @@ static bool begins_block(const struct line *line, const char *at)
            (*at == '#' && at[strspn(at, "#")] == ' ') || strncmp(at, "~~~", 3) == 0;
 }
 
+/* Whether `at` begins a word, or only short codes are before it in its word. */
+static bool may_begin_short_code(const char *begin, const char *at)
+{
+    const char *limit = at - begin > CODES_BEFORE_BYTES_MAX ? at - CODES_BEFORE_BYTES_MAX : begin;
+    while (at > limit && at[-1] == ':') {
+        const char *name = at - 1;
+        while (name > limit && is_one_of(name[-1], SHORT_CODE_SIGNS)) {
+            name--;
+        }
+        if (name == at - 1 || name == limit || name[-1] != ':') {
+            return false;
+        }
+        at = name - 1;
+    }
+    return at == begin || is_blank(at[-1]) || is_one_of(at[-1], "(\"*~");
+}
+
+const char *markup_find_short_code_end(const char *begin, const char *at, const char *end)
+{
+    if (*at != ':') {
+        return NULL;
+    }
+    const char *last = at + 1;
+    while (last < end && last - at <= SHORT_CODE_BYTES_MAX && is_one_of(*last, SHORT_CODE_SIGNS)) {
+        last++;
+    }
+    if (last == at + 1 || last == end || *last != ':') {
+        return NULL;
+    }
+    const bool ends_word =
+        last + 1 == end || is_blank(last[1]) || is_one_of(last[1], ".,;:!?)\"*~_");
+    return ends_word && may_begin_short_code(begin, at) ? last : NULL;
+}
+
 static bool is_of_name(const struct line *line, const char *at)
 {
-    return *at == '_' ? is_plain(line, at)
-                      : is_one_of(*at, "abcdefghijklmnopqrstuvwxyz0123456789+-");
+    return *at == '_' ? is_plain(line, at) : is_one_of(*at, SHORT_CODE_SIGNS);
 }
 
 /* The web UI takes a custom emoji whole, and an escape would break its name. */
@@ -440,8 +475,7 @@ static bool is_in_short_code(const struct line *line, const char *at)
     while (end - first < SHORT_CODE_BYTES_MAX && is_of_name(line, end)) {
         end++;
     }
-    return first[-1] == ':' && is_blank(first[-2]) && *end == ':' &&
-           (is_blank(end[1]) || is_one_of(end[1], ".,!?"));
+    return markup_find_short_code_end(line->text, first - 1, line->text + line->bytes.size) == end;
 }
 
 static void write_plain_marks(struct line *line, const char *at, const char *end)

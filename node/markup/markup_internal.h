@@ -26,6 +26,9 @@ bool markup_is_web_address(struct bytes url);
 /* These know the letters and digits of the common scripts. */
 bool markup_is_letter_at(const char *at);
 bool markup_is_letter_before(const char *begin, const char *at);
+/* Returns the last colon of the short code at `at`, if the web UI is sure to take it as one;
+ * otherwise NULL. */
+const char *markup_find_short_code_end(const char *begin, const char *at, const char *end);
 /* Makes a quotation of the lines after `start`. */
 void markup_quote(size_t start, struct buf *out);
 /* As markup_code(), and keeps the span apart from a backtick before it. */

@@ -326,10 +326,17 @@ static const char *take_code(struct span span, const char *at, struct buf *out)
 
 /* ---- emphasis ---- */
 
+/* Returns the last colon of a short code at `at`; otherwise the next byte. */
+static const char *skip_short_code(struct span span, const char *at)
+{
+    const char *last = markup_find_short_code_end(span.begin, at, span.end);
+    return last != NULL ? last : at + 1;
+}
+
 /* Returns the next mark that is outside links, code and words, or where the line's text ends. */
 static const char *find_mark(struct span span, const char *at, char mark)
 {
-    const char signs[] = {mark, '<', '`', '\n', MARKUP_JOINER[0], '\0'};
+    const char signs[] = {mark, '<', '`', ':', '\n', MARKUP_JOINER[0], '\0'};
     while ((at = find(at, span.end, signs)) < span.end) {
         if (*at == '\n' || begins_with(at, span.end, FENCE)) {
             break;
@@ -338,8 +345,8 @@ static const char *find_mark(struct span span, const char *at, char mark)
             (void)find_guarded(span, at, &at);
             continue;
         }
-        if (*at == MARKUP_JOINER[0]) {
-            at++;
+        if (*at == MARKUP_JOINER[0] || *at == ':') {
+            at = skip_short_code(span, at);
             continue;
         }
         if (*at != mark) {
@@ -464,19 +471,6 @@ static const char *take_toned_emoji(struct span span, const char *at, struct buf
     const struct bytes emoji = find_toned_emoji(span, at, &end);
     buf_append(out, emoji.data, emoji.size);
     return end;
-}
-
-/* Returns the last colon of a short code that begins a word at `at`; otherwise the next byte. */
-static const char *skip_short_code(struct span span, const char *at)
-{
-    const char *end = at + 1;
-    if (*at != ':' || (at > span.begin && !isspace((unsigned char)at[-1]))) {
-        return end;
-    }
-    while (is_one_of(end, span.end, "abcdefghijklmnopqrstuvwxyz0123456789_+-")) {
-        end++;
-    }
-    return is_one_of(end, span.end, ":") ? end : at + 1;
 }
 
 /* Returns the next sign that may be markup. Those in a bare address or a short code are not. */

@@ -550,13 +550,14 @@ static bool follows_codes(const struct line *line, const char *at)
     return at == limit || !is_in((uint8_t)at[-1], WORD_SIGNS);
 }
 
-/* Not within 10:30:00 or a::b::c. */
+/* Not within 10:30:00, a::b::c or "[::1]:443: refused". */
 static const char *take_emoji(struct line *line, const char *at)
 {
     const uint32_t before = point_before(line, at);
     const size_t size = strspn(at + 1, EMOJI_SIGNS);
+    const bool is_port = before == ']' && strspn(at + 1, "0123456789") == size;
     const bool is_code =
-        size <= EMOJI_CODE_BYTES_MAX && at[1 + size] == ':' &&
+        !is_port && size <= EMOJI_CODE_BYTES_MAX && at[1 + size] == ':' &&
         strncmp(at + size + 2, "//", 2) != 0 && !is_word(point_at(at + size + 2)) &&
         (before == ':' ? follows_codes(line, at) : !is_word(before) && !is_in(before, "/\\"));
     const struct bytes emoji =

@@ -12,7 +12,7 @@ import { download } from '../lib/download.js';
  * @property {string[]} tones its five skin tones, or none
  */
 
-const CODE = /:([a-z0-9_+-]{1,62}):(?![\p{L}\p{N}])/uy;
+const CODE = /(?!(?<=\]):\d+:):([a-z0-9_+-]{1,62}):(?![\p{L}\p{N}])/uy; // not the port in "[::1]:443: refused"
 const CODES_BEFORE = /(?:^|[^\w:])(?::[a-z0-9_+-]+:)+$/;
 const BEFORE_MAX = 200; // UTF-16 units
 const BEGUN = /(?<![\p{L}\p{N}:/\\]):([a-z0-9+][a-z0-9_+-]{1,61})$/iu;

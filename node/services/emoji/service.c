@@ -28,10 +28,10 @@ static const struct refusal_row refusals[] = {
      "a deleted emoji had this name, so only an admin may use it again"},
     {COMMAND_NOT_EMOJI_CREATOR, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",
      "only its creator or an admin may delete an emoji"},
-    {COMMAND_EMOJI_SHARE_FULL, DISPATCH_FAILED_PRECONDITION, "EMOJI_SHARE_FULL",
+    {COMMAND_EMOJI_SHARE_FULL, DISPATCH_RESOURCE_EXHAUSTED, "EMOJI_SHARE_FULL",
      "an account may have 100 emoji of 5 MiB together, and 1000 with its deleted ones: delete "
      "one, or ask an admin"},
-    {COMMAND_TOO_MANY_EMOJI, DISPATCH_FAILED_PRECONDITION, "TOO_MANY_EMOJI",
+    {COMMAND_TOO_MANY_EMOJI, DISPATCH_RESOURCE_EXHAUSTED, "TOO_MANY_EMOJI",
      "there can be 10,000 emoji of 256 MiB together, 1000 aliases of one, and 50,000 with the "
      "deleted ones (100,000 for admins)"},
     {0},

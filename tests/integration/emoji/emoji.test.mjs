@@ -61,6 +61,12 @@ test('invalid names and images are refused', async () => {
   assert.equal(await outcomeOf(call(ann, 'SetAvatar', { image: GIF })), INVALID);
 });
 
+test('a full share has the status of a full quota', async () => {
+  const eve = await team.join('eve', []);
+  for (let i = 0; i < 100; i += 20) await Promise.all(Array.from({ length: 20 }, (_, j) => set(`eve${i + j}`, 'tada', eve)));
+  assert.equal(await outcomeOf(set('eve', PNG, eve)), 'RESOURCE_EXHAUSTED EMOJI_SHARE_FULL');
+});
+
 test('no standard name of the web UI or the node can be taken', async (t) => {
   const rows = Object.values(JSON.parse(readFileSync(new URL('../../../web/vendor/emoji/emoji.json', import.meta.url), 'utf8'))).flat();
   const names = rows.flatMap(([, , codes]) => codes.split(' ')).filter((name) => /^[a-z0-9_+-]{1,62}$/.test(name));
@@ -155,9 +161,9 @@ test("a later run with a token brings Slack's, and names each one that it skips"
   const authorized = new Set();
   const server = createServer(({ url, headers }, response) => {
     if (headers.authorization) authorized.add(url);
-    const body = { '/gif': GIF, '/large': LARGE, '/page': '<html>',
+    const body = { '/gif': GIF, '/signed': GIF, '/large': LARGE, '/page': '<html>',
       '/api/emoji.list': JSON.stringify(headers.authorization === 'Bearer right' ? { ok: true, emoji } : { ok: false, error: 'missing_scope' }) }[url];
-    if (url === '/moved') response.writeHead(302, { location: '/gif' }).end();
+    if (url === '/moved') response.writeHead(302, { location: '/signed' }).end();
     else response.writeHead(body ? 200 : 404).end(body);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -166,16 +172,17 @@ test("a later run with a token brings Slack's, and names each one that it skips"
   const bad = { 'sl-large': `${origin}/large`, 'sl-page': `${origin}/page`, 'sl-gone': `${origin}/gone`, 'sl-foreign': `${origin.replace('127.0.0.1', 'localhost')}/gif`,
     了解: `${origin}/gif`, parrot: `${origin}/gif`, 'sl-orphan': 'alias:sl-large', 'sl-loop': 'alias:sl-loop', 'sl-null': null };
   const emoji = { 'sl-c': 'alias:sl-b', 'sl-b': 'alias:sl-a', 'sl-a': `${origin}/moved`, 'sl-ok': 'alias:了解', 'sl-yes': 'alias:+1', ...bad };
-  const path = target.slack({ users: ['sam'], channels: { fun: { messages: [said('sam', 0, 'go :sl-a: :party_-_parrot_:')] } } });
-  const flags = (token) => ['-files-origin', `${origin}/api/`, '-files-token-file', saveSecret(target.dir, 'slack.token', token)];
+  const text = 'go :sl-a: :party_-_parrot_::a_-_b_: (:a_-_b_:) _so :a_-_b_: on_ :_it_:s\na:b_c_:d 12:30:45';
+  const path = target.slack({ users: ['sam'], channels: { fun: { messages: [said('sam', 0, text)] } } });
+  const flags = (token) => ['-files-origin', origin, '-files-token-file', saveSecret(target.dir, 'slack.token', token)];
 
   assert.match((await target.run(['import', 'slack', path])).stdout, /Custom emoji .* need -files-token-file/);
-  assert.deepEqual(await target.texts('fun'), ['go :sl-a: :party_-_parrot_:']);
+  assert.deepEqual(await target.texts('fun'), [text]);
   assert.equal((await target.import(path, flags('wrong'))).skipped[0].example, 'missing_scope');
   const { stdout, stderr } = await target.run(['import', 'slack', path, '-o', 'json', ...flags('right')]);
   const report = JSON.parse(stdout);
   assert.equal(await list({ query: 'sl-' }), 'sl-a sl-b=sl-a sl-c=sl-a sl-ok sl-yes=+1');
   assert.deepEqual([...stderr.matchAll(/:(\S+): is skipped/g)].map(([, name]) => name).sort(), Object.keys(bad).sort());
-  assert.deepEqual([report.emoji, skipped(report, /^custom emoji/), skipped(report, /256 KiB/), [...authorized]], [5, 9, 1, ['/api/emoji.list']]);
+  assert.deepEqual([report.emoji, skipped(report, /^custom emoji/), skipped(report, /256 KiB/), [...authorized]], [5, 9, 1, ['/api/emoji.list', '/moved', '/large', '/page', '/gone', '/gif']]);
   assert.deepEqual(await target.import(path, flags('right')), report);
 });

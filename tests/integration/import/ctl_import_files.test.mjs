@@ -84,7 +84,7 @@ test('files come from the export or from the origin alone, and the others leave 
 
   host.requests.length = 0;
   assert.deepEqual(await target.import(path, withToken()), report);
-  assert.deepEqual(host.requests.map((url) => url.split('/')[1]), ['moved', 'absent', 'huge']);
+  assert.deepEqual(host.requests.map((url) => url.split('/')[1]), ['moved', 'absent', 'huge', 'api']);
   assert.deepEqual([(await target.history('files')).length, other.requests], [2, []]);
 });
 
@@ -141,7 +141,7 @@ test('a redirect takes the token to a sibling of the file host, and no request t
 
   // Under another name than "files", the host may share its domain with other people's.
   assert.equal((await run('tenants', 'https://ours.chat.test', ['theirs.chat.test'])).files, 1);
-  assert.deepEqual(requests.splice(0), [['ours.chat.test', `Bearer ${TOKEN}`], ['theirs.chat.test', undefined]]);
+  assert.deepEqual(requests.splice(0), [['ours.chat.test', `Bearer ${TOKEN}`], ['theirs.chat.test', undefined], ['ours.chat.test', `Bearer ${TOKEN}`]]);
   assert.equal(skipped(await run('untrusted', 'https://files.chat.test', [sibling], { SSL_CERT_FILE: '' }), /download failed/), 1);
   assert.deepEqual(requests, []);
 });

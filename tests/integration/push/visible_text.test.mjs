@@ -14,7 +14,7 @@ const TEXTS = [
   '\\- a\n1\\. b\n\\# c\n\\> d', '[the *plan*](https://Example.com/a_(b)) **https://a.com/_x_/y** \\[a](https://b.com) [a](ftp://b)',
   '# Title #\n## Two\n#general\n- a\n  * **b**\n1. c\n2) d\n- > 90%\n---', '> *a*\n> > b\n> - c\nd', '```js\nconst a = *b*;\n```\n*c*', '~~~\n*a*\n~~~',
   '```two words\n*a*\n```', '```\n*never closed*', '> ```\n> *a*\n> ```', '- a\n  ```\n  *b*\n  ```', '| a | *b* |\n|---|:-:|\n| 1 | x\\|y |\nend', 'a | b\nc | d',
-  ':tada::+1: 10:30:00 a::b::c :nothing: `:tada:`', '/me waves *twice*', '\x02bold\x0f \x0304,12red\x03 \u202eover', 'a\r\n\r\n*b*', '    - *a*',
+  ':tada::+1: 10:30:00 a::b::c [::1]:1234: :nothing: `:tada:`', '/me waves *twice*', '\x02bold\x0f \x0304,12red\x03 \u202eover', 'a\r\n\r\n*b*', '    - *a*',
   '<https://a.com/_x_> [a [1] \\] b](<https://a.com/)> "title") [a]\\(https://b.com) a\u2060*b*\u2060c _https://a.com/x_ https://a.com/。**b**',
   String.raw`[C:\](https://a.com) [b](https://b.com) \[c\](https://c.com) \[d\[e](https://e.com)`,
   '![図](https://a.com/b.png) a!![](https://a.com) ![b] \\![c](https://a.com) d!\u2060[e](https://a.com) [](https://a.com)',
