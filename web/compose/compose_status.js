@@ -1,5 +1,6 @@
 // The lines above the message box: what its text edits or replies to, the unfinished edits, and a notice.
 import { byId, make, setText } from '../lib/dom.js';
+import { setExcerpt } from '../markup/emoji_element.js';
 import { excerptOf, quoteWords } from '../messages/message_view.js';
 import { nameText } from '../people/names.js';
 import { authorOf, threads } from '../lib/story.js';
@@ -64,7 +65,7 @@ export class ComposeStatus {
     part('about').hidden = what === '';
     setText(part('about-what'), what);
     setText(part('about-who'), who);
-    setText(part('about-text'), text);
+    setExcerpt(part('about-text'), text);
     const key = pausedEdits.map((paused) => `${paused.sequence} ${paused.text}`).join('\n');
     if (key === this.#pausedKey) return; // a button keeps the focus
     this.#pausedKey = key;

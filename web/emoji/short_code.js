@@ -8,6 +8,8 @@ import { forgetFailures, images, loadImages } from './emoji_images.js';
 import { ask, canAsk, known } from './known_emoji.js';
 
 const POLL_MS = 20000;
+const IDLE_AFTER_MS = 2 * 60000; // since the last key or movement
+const POLL_IDLE_MS = 10 * 60000;
 const TONES = ['light', 'medium_light', 'medium', 'medium_dark', 'dark'];
 const WITH_TONE = new RegExp(`^(.*?)(?:::skin-tone-([2-6])|_(${TONES.join('|')})_skin_tone)?$`);
 
@@ -17,6 +19,8 @@ const all = new Set();
 /** @type {Set<ShortCode>} */
 const near = new Set();
 let pendingTimer = 0;
+let touchedAtMs = performance.now();
+let checkedAtMs = performance.now();
 
 /** @param {string} target of an alias, in any spelling that node/markup/emoji.c knows */
 function standardText(target) {
@@ -88,9 +92,17 @@ class ShortCode extends HTMLElement {
 
 function recheck() {
   if (document.hidden || all.size === 0) return;
+  checkedAtMs = performance.now();
   for (const element of all) if (near.has(element) || element.emoji === undefined) ask(element.name, 0);
   forgetFailures();
   update();
+}
+
+const isIdle = () => performance.now() - touchedAtMs > IDLE_AFTER_MS;
+
+function touched() {
+  if (isIdle()) recheck();
+  touchedAtMs = performance.now();
 }
 
 export function defineShortCode() {
@@ -99,5 +111,6 @@ export function defineShortCode() {
   reducedMotion.addEventListener('change', update);
   afterChange(() => [tab.isConnected, tab.confirmations, session.hello?.hasAccounts], recheck);
   document.addEventListener('visibilitychange', recheck);
-  setInterval(recheck, POLL_MS);
+  for (const type of ['pointermove', 'pointerdown', 'keydown', 'wheel']) document.addEventListener(type, touched, { capture: true, passive: true });
+  setInterval(() => { if (!isIdle() || performance.now() - checkedAtMs > POLL_IDLE_MS) recheck(); }, POLL_MS);
 }

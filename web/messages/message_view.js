@@ -4,7 +4,7 @@ import { attachmentsElement } from '../files/attachments.js';
 import { hasDirectionControls, withoutControls } from '../lib/bidi.js';
 import { directory } from '../people/directory.js';
 import { icon, make, perFrame, setText } from '../lib/dom.js';
-import { withCustomEmoji } from '../markup/emoji_element.js';
+import { setExcerpt, withCustomEmoji } from '../markup/emoji_element.js';
 import { filesExcerpt } from '../files/file_words.js';
 import { byteCount, clockTime, dayName, dayNumber, fullTime, plural } from '../lib/format.js';
 import { groupMention } from '../groups/group_mentions.js';
@@ -142,8 +142,7 @@ const quotes = new WeakMap(); // the element with a quote's words -> the quote
 // The names in an excerpt may load after it is drawn.
 afterChange(() => directory.version, perFrame(() => {
   for (const element of document.querySelectorAll('.quote > bdi:last-child')) {
-    const words = quotes.has(element) && quoteWords(quotes.get(element));
-    if (words && words !== element.textContent) element.replaceChildren(...withCustomEmoji(words));
+    if (quotes.has(element)) setExcerpt(element, quoteWords(quotes.get(element)));
   }
 }));
 

@@ -3,6 +3,7 @@
 // It opens at the reply that the address names, or else at what is new.
 import { isAttended, onReturn } from '../lib/attendance.js';
 import { make, part, setText } from '../lib/dom.js';
+import { setExcerpt } from '../markup/emoji_element.js';
 import { explain, plural } from '../lib/format.js';
 import { messageBox, replyInAddress, scrollUpFor, threadInAddress } from './message_rows.js';
 import { attributedWords } from './message_view.js';
@@ -385,7 +386,8 @@ export class ThreadPanel {
     part('timeline').append(this.#outbox);
     this.#content.replaceChildren();
     this.#timeline.scheduleSettle(); // it takes its asides back
-    for (const element of [this.#channel, this.#subject]) setText(element, '');
+    setText(this.#channel, '');
+    setExcerpt(this.#subject, '');
     this.#composer.leaveThread();
     if (hadFocus) placeFocus(first instanceof HTMLElement ? first : part('timeline'));
   }
@@ -403,7 +405,7 @@ export class ThreadPanel {
     const { channelId } = this.#timeline;
     setText(this.#channel, labelOf({ name: this.#channels.nameOf(channelId), isPrivate: this.#channels.isPrivate(channelId) }));
     const [first] = thread.rows;
-    setText(this.#subject, thread.hasFirst ? attributedWords(first.transcript.viewOf(first.message)) : '');
+    setExcerpt(this.#subject, thread.hasFirst ? attributedWords(first.transcript.viewOf(first.message)) : '');
     setText(this.#note, state === 'loading' ? (tab.isConnected ? 'Loading…' : WAITING) : state === 'failed' ? `The replies could not be loaded: ${explain(/** @type {any} */ (thread.error))}.` : this.#isKept ? 'Not up to date' : '');
     setText(this.#more, state === 'failed' ? 'Retry' : 'Show later replies');
     this.#gone.hidden = thread.hasFirst || state === 'loading' || state === 'failed';

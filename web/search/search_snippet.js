@@ -66,8 +66,8 @@ export function snippetNodes(text, phrases, mentioned) {
   for (const { from, to, isMarked, userId } of spansOf(text, ranges, mentioned)) {
     if (from < at || from >= end) continue;
     const node = userId ? make('bdi', { class: 'hit-mention', 'data-mention': userId }, mentionText(userId)) : text.slice(from, Math.min(to, end));
-    nodes.push(...withCustomEmoji(text.slice(at, from)), isMarked ? make('mark', {}, node) : node);
+    nodes.push(...withCustomEmoji(text, at, from), isMarked ? make('mark', {}, node) : node);
     at = Math.min(to, end);
   }
-  return [...nodes, ...withCustomEmoji(text.slice(at, end)), end < text.length ? '…' : ''];
+  return [...nodes, ...withCustomEmoji(text, at, end), end < text.length ? '…' : ''];
 }

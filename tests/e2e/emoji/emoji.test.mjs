@@ -102,3 +102,54 @@ test('a member adds a large picture, finds it among many, and deletes it after a
   await page.locator('#emoji-list button').first().waitFor();
   assert.equal(await page.locator('#emoji-list [data-text=":logo:"]').count(), 0);
 });
+
+test("the longest name shows in a text and a thread's subject, a port is none, and an idle page does not poll", async () => {
+  const long = 'n'.repeat(62);
+  await Promise.all([add(long, blackPng(8, 8)), scene.channel('idle')]);
+  const { sequence } = await scene.root.send({ channelId: 'idle', text: `a :${long}: [::1]:443: a:b_c_:d 12:30:45` });
+  const page = await scene.open(scene.ann, `#idle/${sequence}/thread`);
+  await page.addInitScript(() => { // only the polling is sped up, so that the connection stays
+    const [every, now] = [window.setInterval, performance.now.bind(performance)];
+    const polls = [];
+    let aheadMs = 0;
+    performance.now = () => now() + aheadMs;
+    window.setInterval = (run, ms) => (ms === 20000 ? polls.push(run) : every(run, ms));
+    window.pollAfter = (ms) => {
+      aheadMs += ms;
+      for (const poll of polls) poll();
+    };
+  });
+  const asked = [];
+  await interceptCalls(page, ({ id, method, params }, socket) => {
+    if (!method.endsWith('ListEmoji')) return false;
+    asked.push(...params.names);
+    const isOld = params.names.includes('old'); // as 0.2.0 responds
+    if (isOld) socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { code: -32601, message: 'no such method' } }));
+    return isOld;
+  });
+  await image(page, '#messages', long).waitFor();
+  await image(page, 'header bdi', long).waitFor({ state: 'attached' });
+  assert.equal(await page.locator('#messages short-code').count(), 1);
+  const askedUntil = async (name) => {
+    await page.evaluate((emoji) => {
+      const element = document.createElement('short-code');
+      element.dataset.emoji = emoji;
+      document.body.appendChild(element).remove();
+    }, name);
+    await until(name, () => asked.includes(name));
+    return asked.splice(0);
+  };
+  await askedUntil('first');
+  await page.evaluate(() => window.pollAfter(3 * 60000));
+  assert.deepEqual(await askedUntil('second'), ['second']);
+  await page.keyboard.press('Shift');
+  await until('a check at the next key', () => asked.includes(long));
+
+  await askedUntil('old');
+  for (const text of ['one', 'two']) {
+    await scene.root.send({ channelId: 'idle', text });
+    await see(page, '#messages .text', text);
+    await page.evaluate(() => window.pollAfter(20000));
+  }
+  assert.deepEqual(asked, []);
+});
