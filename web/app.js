@@ -371,6 +371,7 @@ function placeOfEntry({ channelId, inThread, targetSequence }) { return { channe
 function edit({ text, targetSequence, original }) {
   if (attention.holdsBack(text, () => composer.submit(), original)) return false;
   change({ kind: 'EDIT', text, targetSequence });
+  attention.warn(text, true);
   return true;
 }
 

@@ -2,7 +2,6 @@
 // This file has their state and their buttons; panels and dialogs load on demand. Without an account, or until all
 // nodes are upgraded, `isOn` is false: the sidebar then lists every channel, and settings stay in the browser.
 import { isPassing } from '../raftogram.js';
-import { commandIn } from '../compose/commands.js';
 import { part, setText } from '../lib/dom.js';
 import { explain, plural } from '../lib/format.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
@@ -33,6 +32,7 @@ const sheet = ['../lib/dialogs.css', '../search/search_panel.css', './attention.
 const withPanel = onDemand(() => import('./list_panel.js'), { sheet });
 const withBrowser = onDemand(() => import('./channel_browser.js'), { sheet });
 const withWarnings = onDemand(() => import('./mention_warnings.js'), { sheet });
+const withQuietWarnings = onDemand(() => import('./mention_warnings.js'), { sheet, isOptional: true }); // drops no use
 const withFirstVisit = onDemand(() => import('./first_visit.js'), { isOptional: true });
 
 const REFRESH_MS = 60000; // the cluster announces neither preferences nor pins
@@ -55,7 +55,7 @@ export class Attention {
 
   /** @type {import('./list_panel.js').ListPanel | undefined} */
   #panel;
-  /** @type {import('./mention_warnings.js').MentionWarnings | undefined} */
+  /** @type {import('./mention_warnings.js').BoxWarnings | undefined} */
   #warnings;
   #agreed = ''; // a text for everybody that the user has confirmed
 
@@ -73,8 +73,8 @@ export class Attention {
     for (const id of ['browse-button', 'welcome-browse-button']) on(id, () => withBrowser(({ openBrowser }) => openBrowser(this)));
     on('join-button', () => this.#joinOpen());
     const field = /** @type {HTMLTextAreaElement} */ (part('composer-text'));
-    field.addEventListener('input', () => this.#warn(field.value));
-    field.addEventListener('replace', () => (field.value ? this.#warn(field.value) : this.#warnings?.emptied()));
+    field.addEventListener('input', () => this.warn(field.value));
+    field.addEventListener('replace', () => (field.value ? this.warn(field.value) : this.#warnings?.emptied()));
     afterChange(() => [tab.isConnected, this.#channel], () => this.#warnings?.refresh(this.#channel));
     const refresh = () => { if (!document.hidden) this.refresh(); };
     client.on('hello', () => this.refresh());
@@ -84,7 +84,7 @@ export class Attention {
     watch(() => this.#channel?.channelId, () => {
       place.pins = new Set(slices.pins.get(this.#channel?.channelId ?? '')?.sequences);
       this.#warnings?.clear();
-      this.#warn(field.value);
+      this.warn(field.value);
       this.#loadPins();
     });
     follow(() => this.#show());
@@ -178,7 +178,7 @@ export class Attention {
   #startVisit() {
     const hasOwnTheme = document.documentElement.dataset.theme && !this.preferences.has('web.theme');
     const isDue = hasOwnTheme || memory.storedLevels.length > 0 || this.preferences.get('web.visit') === 'first';
-    if (isDue) withFirstVisit(({ firstVisit }) => firstVisit(this));
+    if (isDue || !this.preferences.has('web.marks')) withFirstVisit(({ firstVisit }) => firstVisit(this));
   }
 
   get #isPreview() {
@@ -299,17 +299,10 @@ export class Attention {
   }
 
   /** @param {string} text */
-  #warn(text, isSent = false) {
+  warn(text, isSent = false) {
     if (memory.subject === '' || !(this.#warnings || /[@＠]|#\S{1,800}\/\d/.test(text))) return;
-    withWarnings(({ MentionWarnings }) => {
-      const field = /** @type {HTMLTextAreaElement} */ (part('composer-text'));
-      if (!this.#warnings) {
-        this.#warnings = new MentionWarnings(this, field, 'mention');
-        part('compose').prepend(...this.#warnings.elements);
-      }
-      const now = isSent ? text : field.value; // the part may have taken a while
-      this.#warnings.check({ text: commandIn(now)?.command?.run ? '' : now, channel: this.#channel, edit: this.parts.editInBox(), isSent });
-    });
+    const sent = isSent ? { text, channel: this.#channel, edit: this.parts.editInBox(), isSent } : undefined;
+    withQuietWarnings(({ BoxWarnings }) => (this.#warnings ??= new BoxWarnings(this)).update(sent));
   }
 
   /** @param {Channel | undefined} channel Whether a mention of everyone needs a confirmation there. */
@@ -338,7 +331,7 @@ export class Attention {
 
   /** @param {{text: string, inThread?: boolean}} message */
   sent({ text, inThread }) {
-    this.#warn(text, true);
+    this.warn(text, true);
     if (this.#isPreview && !inThread) this.#joinOpen(); // or the user would miss the answers
   }
 }

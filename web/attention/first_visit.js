@@ -4,6 +4,7 @@ import { isPassing } from '../raftogram.js';
 import { textBefore } from '../channels/read_marks.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { memory } from '../lib/memory.js';
+import { actions } from '../store/actions.js';
 
 /** @typedef {import('./attention.js').Attention} Attention */
 
@@ -21,10 +22,13 @@ async function joinDefaults(attention) {
   }
 }
 
-/** @param {Attention} attention A node lists this default only once `web.visit` is stored. */
-async function loadMarks(attention) {
+/** @param {Attention} attention Once there is imported history, a node lists "auto" as "auto:slack" or "auto:markdown". */
+async function askForMarks(attention) {
+  const key = 'web.marks';
+  if (attention.preferences.has(key) || actions.get('marks', '')) return;
+  await attention.prefer(key, memory.marks || 'auto');
   const { preferences } = await attention.parts.client.call('ListPreferences', {}, CALL_OPTIONS);
-  for (const { key, value } of preferences) if (key === 'web.marks.default') attention.preferences.set(key, value);
+  if (attention.preferences.get(key) === 'auto') attention.preferences.set(key, preferences.find((row) => row.key === key)?.value);
 }
 
 /**
@@ -54,9 +58,10 @@ async function carrySettings(attention) {
 
 /** @param {Attention} attention */
 export async function firstVisit(attention) {
+  askForMarks(attention).catch(() => {});
   try {
     if (attention.preferences.get('web.visit') === 'first') {
-      await Promise.all([loadMarks(attention), joinDefaults(attention)]);
+      await joinDefaults(attention);
       await attention.prefer('web.visit', 'done');
     }
     await carrySettings(attention);

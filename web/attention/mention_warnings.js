@@ -1,6 +1,9 @@
 // Warns the writer of a mention or a message link that will not reach somebody, and of a mention of very many people.
+import { commandIn } from '../compose/commands.js';
+import { alertAbout } from '../compose/send_alerts.js';
+import { excerptOf } from '../messages/message_view.js';
 import { confirmed } from '../lib/confirm.js';
-import { make } from '../lib/dom.js';
+import { make, part } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { addMembers } from '../guests/guests.js';
 import { markedNodes } from '../markup/markdown.js';
@@ -15,6 +18,9 @@ import { NAMED_MAX, sentenceOf } from './warning_words.js';
 
 const CHECK_EVERY_MS = 400;
 const NAME_PAUSE_MS = 1500; // after it, a name at the caret is no longer being typed
+const READ_MS = 2000; // a warning that was shown for less may have been missed
+const MISSED_MAX = 5; // the newest messages
+const EXCERPT_MAX = 40;
 const FRESH_MS = 10000; // of the cluster's responses
 
 /** @param {string} text */
@@ -55,6 +61,7 @@ export class MentionWarnings {
   #timer = 0;
   #pauseTimer = 0;
   #isTyping = false;
+  #drawnAtMs = 0;
   #running = Promise.resolve();
   /** @type {Promise<void> | undefined} the one check that waits for the running one */
   #next;
@@ -74,6 +81,9 @@ export class MentionWarnings {
 
   /** @returns {string} all that is shown */
   get text() { return `${this.#people.textContent}${this.#doubts.textContent}`; }
+
+  /** The warnings about people, if there was time to read them. */
+  get readText() { return performance.now() - this.#drawnAtMs < READ_MS ? '' : this.#people.textContent ?? ''; }
 
   clear() {
     this.#writing = undefined;
@@ -137,7 +147,7 @@ export class MentionWarnings {
     const isBeingTyped = ({ doubt }) => this.#isTyping && doubt && [writing.text.length, this.#field.selectionEnd].includes(doubt.at + doubt.typed.length);
     // The outbox reports the doubts of a text that has been sent.
     this.#draw(found.filter((finding) => !isBeingTyped(finding) && !(finding.doubt && this.#writing?.isSent))
-      .map((finding) => ({ finding, line: this.#lineOf(finding, writing.channel) })));
+      .map((finding) => ({ finding, line: this.lineOf(finding, writing.channel) })));
     if (writing === this.#writing && !found.some(isBeingTyped)) this.#people.removeAttribute('aria-busy');
   }
 
@@ -147,12 +157,14 @@ export class MentionWarnings {
       const own = rows.filter(({ finding }) => Boolean(finding.doubt || finding.cause === 'restricted') === (element === this.#doubts));
       const lines = new Map(own.map(({ line }) => [line.textContent, line]));
       // A screen reader repeats what is written again.
-      if ([...lines.keys()].join('') !== element.textContent) element.replaceChildren(...lines.values());
+      if ([...lines.keys()].join('') === element.textContent) continue;
+      element.replaceChildren(...lines.values());
+      this.#drawnAtMs = performance.now();
     }
   }
 
   /** @type {(finding: Finding, channel: Channel) => HTMLElement} */
-  #lineOf(finding, channel) {
+  lineOf(finding, channel) {
     const { cause, doubt, userIds = [] } = finding;
     const { conversations } = this.#attention.parts;
     const buttons = doubt?.candidates?.map((userId) => button(nameText(userId), () => this.#choose(doubt, userId), 'text-button')) ?? [];
@@ -185,5 +197,87 @@ export class MentionWarnings {
     this.#attention.attempt(userIds.length === 1 ? `${nameText(userIds[0])} was not added` : 'Nobody was added', async () => {
       if (await addMembers(this.#attention.parts.client, channel, userIds)) await this.refresh();
     });
+  }
+}
+
+/** Those of the message box. If the writer moves on before they can read a sent message's warning, it stays until dismissed. */
+export class BoxWarnings extends MentionWarnings {
+  #parts;
+  #element = make('div', { class: 'mention-warning-sent', id: 'mention-sent', role: 'status' });
+  /** @type {Writing | undefined} the last message, while the box's own warnings are about it */
+  #sent;
+  /** @type {{writing: Writing, readText: string, isKnown: boolean, view?: HTMLElement}[]} */
+  #missed = [];
+
+  /** @param {import('./attention.js').Attention} attention */
+  constructor(attention) {
+    super(attention, /** @type {HTMLTextAreaElement} */ (part('composer-text')), 'mention');
+    this.#parts = attention.parts;
+    part('compose').prepend(...this.elements, this.#element);
+  }
+
+  /** @param {Parameters<MentionWarnings['check']>[0]} [sent] without it, the text in the box is checked */
+  update(sent) {
+    const { value } = /** @type {HTMLTextAreaElement} */ (part('composer-text'));
+    const { channels: { open: channel }, editInBox } = this.#parts;
+    this.#moveOn();
+    this.check(sent ?? { text: commandIn(value)?.command?.run ? '' : value, channel, edit: editInBox() });
+    if (sent?.channel && /[@＠#]/.test(sent.text)) this.#sent = { ...sent, channel: sent.channel };
+    if (sent && sent.channel?.channelId !== channel?.channelId) this.clear(); // this part has taken a while
+  }
+
+  clear() {
+    this.#moveOn();
+    super.clear();
+    this.#show();
+  }
+
+  /** @param {Channel} [channel] */
+  refresh(channel) {
+    this.#review(this.#missed.filter(({ view, writing }) => !view || writing.channel.channelId === this.#parts.channels.open?.channelId));
+    return super.refresh(channel);
+  }
+
+  #moveOn() {
+    if (!this.#sent) return;
+    this.#missed = [...this.#missed, { writing: this.#sent, readText: this.readText, isKnown: this.text !== '' }].slice(-MISSED_MAX);
+    this.#sent = undefined;
+    this.#review(this.#missed.slice(-1));
+  }
+
+  /** What cannot be checked now waits for the next refresh(). The outbox reports doubtful names. */
+  async #review(entries = this.#missed) {
+    const unreached = new Unreached(this.#parts);
+    for (const entry of entries) {
+      const { channel, text } = entry.writing;
+      const found = await unreached.find(entry.writing).catch(() => /** @type {Finding[]} */ ([{ cause: 'unchecked' }]));
+      const lines = found.filter(({ doubt, cause }) => !doubt && cause !== 'unchecked').map((finding) => this.lineOf(finding, channel))
+        .filter(({ textContent }) => !entry.readText.includes(textContent ?? ''));
+      if (lines.length === 0) {
+        if (!found.some(({ cause }) => cause === 'unchecked')) this.#drop(entry);
+        continue;
+      }
+      const isElsewhere = channel.channelId !== this.#parts.channels.open?.channelId;
+      if (isElsewhere && !entry.isKnown) alertAbout({ channelId: channel.channelId, thread: 0 }, 'Your message does not reach everybody that it is meant for.');
+      entry.isKnown = true;
+      const dismiss = button('Dismiss', () => {
+        this.#drop(entry);
+        part('composer-text').focus();
+      }, 'text-button');
+      const excerpt = excerptOf(text, EXCERPT_MAX, /** @type {any} */ ({ userIds: found.flatMap(({ userIds = [] }) => userIds) }));
+      entry.view = make('div', {}, make('header', {}, make('span', {}, `You sent “\u2068${excerpt}\u2069”`), dismiss), ...lines);
+      this.#show();
+    }
+  }
+
+  /** @param {object} entry */
+  #drop(entry) {
+    this.#missed = this.#missed.filter((other) => other !== entry);
+    this.#show();
+  }
+
+  #show() {
+    const views = this.#missed.filter(({ writing }) => writing.channel.channelId === this.#parts.channels.open?.channelId).flatMap(({ view }) => view ?? []).reverse();
+    if (views.map(({ textContent }) => textContent).join('') !== this.#element.textContent) this.#element.replaceChildren(...views);
   }
 }

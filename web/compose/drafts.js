@@ -24,6 +24,7 @@ export class Drafts {
   #draft;
   /** @type {Work} */
   #work;
+  #kept; // #work as it was last read or stored
   #thread = 0;
 
   /**
@@ -35,7 +36,8 @@ export class Drafts {
     this.#channelId = channelId;
     this.#draft = memory.draftIn(channelId);
     const empty = { clusterId: '', replyTo: null, edits: [], editing: 0, threads: [] };
-    this.#work = { ...empty, ...memory.workIn(channelId) };
+    this.#work = structuredClone({ ...empty, ...memory.workIn(channelId) });
+    this.#kept = structuredClone(this.#work);
     const { clusterId, edits, threads } = this.#work;
     if (!clusterId || clusterId === memory.clusterId) return;
     // In another cluster the sequences are those of other messages, so only the text is kept.
@@ -68,6 +70,7 @@ export class Drafts {
     const stored = Drafts.entriesIn(this.#memory, this.#channelId).filter(({ thread }) => thread && thread !== this.#thread);
     this.#work.threads = this.#work.threads.filter(([thread]) => thread === this.#thread);
     for (const { thread, text } of stored) this.#write(thread, text);
+    this.#kept.threads = this.#work.threads;
   }
 
   /** @param {number} thread 0 for the channel's draft */
@@ -133,8 +136,8 @@ export class Drafts {
       if (text !== '') threads.push([thread, text]);
       this.#work.threads = threads.slice(-THREADS_MAX);
     } else {
+      this.#memory.setDraftIn(this.#channelId, text, this.#draft);
       this.#draft = text;
-      this.#memory.setDraftIn(this.#channelId, text);
     }
   }
 
@@ -148,8 +151,7 @@ export class Drafts {
     if (thread) {
       this.#work.threads = this.#work.threads.filter(([sequence, draft]) => sequence !== thread || draft !== text);
     } else if (this.#draft === text) {
-      this.#draft = '';
-      this.#memory.setDraftIn(this.#channelId, '');
+      this.#write(0, '');
       if (withTarget) this.#work.replyTo = null;
     }
     this.#keep();
@@ -192,6 +194,7 @@ export class Drafts {
     const { replyTo, edits, threads } = this.#work;
     const isEmpty = this.#draft === '' && !replyTo && edits.length + threads.length === 0;
     this.#work.clusterId ||= this.#memory.clusterId;
-    this.#memory.setWorkIn(this.#channelId, isEmpty ? undefined : this.#work);
+    this.#memory.setWorkIn(this.#channelId, isEmpty ? undefined : structuredClone(this.#work), this.#kept);
+    this.#kept = structuredClone(this.#work);
   }
 }

@@ -49,7 +49,7 @@ export class DraftList {
     });
     // A tab has its own copy of what was typed in it, and would store that again when it closes.
     this.#tabs.onmessage = ({ data }) => { if (data.owner === tab.name) this.#change(data.draft, 'discard'); };
-    // Otherwise this tab's next key would store its older state over a thread's draft of another tab.
+    // So that a thread's draft of another tab can be continued in this one.
     window.addEventListener('storage', ({ key }) => {
       const { channelId } = parts.composer.place;
       if (key?.endsWith(`work.${channelId}`)) parts.composer.drafts?.adoptThreads();

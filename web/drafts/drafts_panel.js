@@ -10,6 +10,9 @@ import { readLinked } from '../messages/link_previews.js';
 import { copyBy } from '../messages/message_actions.js';
 import { threadHash } from '../messages/message_rows.js';
 import { attributedWords } from '../messages/message_view.js';
+import { withoutCode } from '../markup/typed.js';
+import { directory } from '../people/directory.js';
+import { mentionText } from '../people/names.js';
 import { isProvisional } from '../people/new_directs.js';
 import { isTransient } from '../store/actions.js';
 import { afterChange } from '../store/effects.js';
@@ -20,6 +23,16 @@ import { tab } from '../store/state.js';
 
 const STEP = 50; // rows
 const UNDO_MAX = 20;
+const NAMES_MAX = 16; // of one draft
+
+/** @param {string} text */
+function withNames(text) {
+  const mentions = [...withoutCode(text).matchAll(/(?<![\p{L}\p{N}\\/])[@＠]([a-z](?:[\w-]*[a-z\d])?)(?![\p{L}\p{N}/]|\.\p{L})/gu)];
+  return mentions.slice(0, NAMES_MAX).reduceRight((done, { index, 0: typed, 1: userId }) => {
+    const name = mentionText(userId); // loads the account
+    return directory.account(userId) ? done.slice(0, index) + name + done.slice(index + typed.length) : done;
+  }, text);
+}
 
 /** @param {Draft} draft */
 const keyOf = ({ channelId, thread, edit }) => `${channelId} ${thread} ${edit?.sequence ?? 0}`;
@@ -60,7 +73,7 @@ export class DraftsPanel {
   constructor(drafts) {
     this.#drafts = drafts;
     this.#parts = drafts.parts;
-    afterChange(() => [this.#parts.channels.namesVersion, tab.isConnected], () => this.draw());
+    afterChange(() => [this.#parts.channels.namesVersion, directory.version, tab.isConnected], () => this.draw());
     afterChange(() => [tab.isLocked, tab.name], () => {
       this.#discarded = [];
       this.#tell('');
@@ -89,7 +102,7 @@ export class DraftsPanel {
     const shown = all.slice(0, this.#limit);
     this.#rows = new Map(shown.map((draft) => {
       const context = this.#contexts.get(keyOf(draft));
-      const look = JSON.stringify([keyOf(draft), draft.name, draft.text, draft.uploads.map(({ record }) => record.id), context?.note]);
+      const look = JSON.stringify([keyOf(draft), draft.name, draft.text, withNames(draft.text), draft.uploads.map(({ record }) => record.id), context?.note]);
       return [look, this.#rows.get(look) ?? this.#rowOf(draft, context)];
     }));
     const [rows, hadFocus] = [[...this.#rows.values()], this.#list.contains(document.activeElement)];
@@ -147,7 +160,7 @@ export class DraftsPanel {
     const card = make(isGone ? 'div' : 'a', { class: 'hit', href: isGone ? null : href, draggable: 'false' },
       make('span', { class: 'hit-place' }, make('span', { class: 'hit-channel' }, sign, make('bdi', {}, name)), ' ', edit ? 'Unfinished edit' : thread ? 'In a thread' : ''), ' ',
       note ? make('span', { class: 'draft-context', dir: 'auto' }, ...withCustomEmoji(note)) : null, ' ',
-      make('span', { class: 'hit-text', dir: 'auto' }, text),
+      make('span', { class: 'hit-text', dir: 'auto' }, withNames(text)),
       ...uploads.map(({ record }) => make('span', { class: 'hit-file' }, icon('attach', 'File'), make('bdi', {}, plainName(record.name)))));
     if (!isGone) card.addEventListener('click', (/** @type {MouseEvent} */ event) => this.#follow(draft, event));
     const copy = textButton('Copy text', () => copyBy(copy, text));

@@ -2,6 +2,7 @@
 import { MentionWarnings, isEveryoneAgreed } from '../attention/mention_warnings.js';
 import { linksIn } from '../attention/unreached.js';
 import { alertWith } from '../compose/send_alerts.js';
+import { mentionFinder } from '../compose/typed_mentions.js';
 import { isOfInputMethod } from '../lib/composition.js';
 import { openDialog } from '../lib/dialog.js';
 import { make, setText } from '../lib/dom.js';
@@ -15,6 +16,9 @@ import { attributedWords } from '../messages/message_view.js';
 import { nameElement } from '../people/names.js';
 import { afterChange, scope } from '../store/effects.js';
 import { tab } from '../store/state.js';
+import { isInFence } from '../writing/lines.js';
+import { outgoing } from '../writing/marks.js';
+import { assistWriting } from '../writing/writing.js';
 import { RecipientPicker } from './recipient_picker.js';
 
 /** @typedef {import('../app.js').Parts} Parts */
@@ -74,6 +78,10 @@ export function openForward(parts, subject, send, typed) {
   const comment = make('textarea', { id: 'forward-comment', rows: '2', dir: 'auto' }, unsent.link === link ? unsent.comment : '');
   const quote = make('blockquote', { class: 'forward-quote' }, nameElement(authorOf(subject.view.message)), ' ', make('bdi', {}, ...withCustomEmoji(attributedWords(subject.view))));
   const audience = make('p', { class: 'part-note', role: 'status' });
+  const [host, closed] = [make('div', { class: 'forward-aids' }), new AbortController()];
+  const message = () => ({ typed: comment.value, text: outgoing(withEmoji(comment.value)) });
+  assistWriting({ field: comment, host, message, mentionFinder, previewId: 'forward-preview', signal: closed.signal });
+  comment.dispatchEvent(new Event('replace'));
   const warnings = new MentionWarnings(attention, comment, 'forward');
   const check = () => warnings.check({ text: textOf(comment.value, link), channel: picker.channel });
   const picker = new RecipientPicker(parts, () => {
@@ -96,7 +104,7 @@ export function openForward(parts, subject, send, typed) {
     dialog.close();
     return tellSent(parts, channel.channelId);
   };
-  const fields = form({ id: 'forward-form', submit: 'Forward', action }, quote, picker.element, field('Comment', comment, 'optional'), audience, ...warnings.elements);
+  const fields = form({ id: 'forward-form', submit: 'Forward', action }, quote, picker.element, field('Comment', comment, 'optional'), host, audience, ...warnings.elements);
   const dialog = openDialog('forward-dialog', 'Forward the message', fields);
   const withdraw = () => {
     if (subject.isCurrent() || !quote.firstElementChild) return;
@@ -109,11 +117,13 @@ export function openForward(parts, subject, send, typed) {
     unsent = { link, comment: comment.value };
     timeline.removeEventListener('change', withdraw);
     views.stop();
+    closed.abort();
     warnings.clear();
   });
   comment.addEventListener('input', check);
   comment.addEventListener('keydown', (event) => {
     if (event.key !== 'Enter' || event.shiftKey || isTouch.matches || isOfInputMethod(event)) return;
+    if (isInFence(comment) && !event.ctrlKey && !event.metaKey) return;
     event.preventDefault();
     if (!event.repeat) fields.requestSubmit();
   });

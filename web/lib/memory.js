@@ -4,6 +4,7 @@
 // Everything is bounded. What a full or forbidden storage does not take is remembered as long as
 // the page is open. What waits to be sent has a store of its own, outbox_store.js.
 // Each subject, and without logins each name, has its own drafts, positions and muted channels.
+import { mergedText, mergedWork } from './draft_merge.js';
 import { wellFormed } from './text.js';
 import { session, slices } from '../store/state.js';
 import { actions } from '../store/actions.js';
@@ -470,12 +471,10 @@ export const memory = {
     return read('sessionStorage', key, null) ?? read('localStorage', key, '');
   },
 
-  // A key for each, as they may be long and change with every stroke. A draft that another tab has begun since
-  // stays when the one of this tab ends.
-  setDraftIn(channelId, text) {
+  // A key for each, as they may be long and change with every stroke. `before` is what this tab had.
+  setDraftIn(channelId, text, before) {
     const key = `draft.${channelId}`;
-    const isOfOther = text === '' && read('localStorage', key, '') !== this.draftIn(channelId);
-    if (!isOfOther) write('localStorage', key, text || undefined);
+    write('localStorage', key, mergedText(read('localStorage', key, ''), before, text) || undefined);
     write('sessionStorage', key, text || undefined);
   },
 
@@ -485,10 +484,9 @@ export const memory = {
     return read('sessionStorage', key, null) ?? read('localStorage', key, null);
   },
 
-  setWorkIn(channelId, work) {
+  setWorkIn(channelId, work, before) {
     const key = `work.${channelId}`;
-    const isOfOther = !work && JSON.stringify(read('localStorage', key, null)) !== JSON.stringify(this.workIn(channelId));
-    if (!isOfOther) write('localStorage', key, work);
+    write('localStorage', key, mergedWork(read('localStorage', key), before, work));
     write('sessionStorage', key, work);
   },
 

@@ -23,7 +23,7 @@ export function localTime(userId, isMe) {
   /** @type {string | undefined} */
   let zone;
   const time = make('p', { class: 'person-note', id: 'person-time' });
-  const problem = make('p', { class: 'person-note', role: 'alert' });
+  const problem = make('div', { role: 'alert' });
   const offer = button(`Show others my local time, in ${own.replaceAll('_', ' ')}`, async () => {
     const before = { isMailOff: false, hours: [], timeZone: zone }; // only what differs is changed
     await actions.append('notifications', { before, after: { ...before, timeZone: own } })
@@ -32,6 +32,7 @@ export function localTime(userId, isMe) {
   }, 'text-button');
   const render = () => {
     setText(time, zone ? localTimeText(zone, new Date()) : '');
+    time.hidden = !time.textContent;
     offer.hidden = !isMe || zone !== '';
   };
   if (client?.hello?.hasAccounts) {

@@ -16,12 +16,17 @@
 /** @typedef {Look & {text: string}} Run */
 
 const ELEMENTS_MAX = 30000;
+const TEXT_MAX = 131072; // UTF-16 units, with the addresses
+const SPACE_MAX = 1000; // in a row
+const BREAKS_MAX = 2000;
 const DEPTH_MAX = 100;
 const MARKS = /** @type {const} */ (['strong', 'em', 's', 'a', 'code']);
 const UNSEEN = 'script, noframes, noscript, template, title, xml, iframe, object, svg, annotation, comment, [hidden]';
 const OWN_CONTROLS = '.link-host, .code-language, [data-copies], .message > .avatar, .message > .actions';
 const KEPT_BLOCK = /^(?:h[1-6]|p|blockquote|[uo]l|li|table|caption|t[rdh]|thead|tbody|tfoot|br|hr)$/;
 const OTHER_BLOCK = /^(?:div|section|article|header|footer|main|aside|nav|address|center|figure|figcaption|d[ltd]|details|summary|form|option)$/;
+// The parser reopens each unclosed one of these in every later block, so 10 kB could make 400,000 elements.
+const REOPENED = /<(\/?)(?=(?:[abisu]|big|code|em|font|nobr|small|strike|strong|tt)[\s/>])/gi;
 const MONOSPACE = /\bmono\b|monospace|courier|consolas|menlo|monaco/;
 
 /** @param {Element} element */
@@ -30,7 +35,7 @@ const stylesOf = (element) => new Map((element.getAttribute('data-style') ?? '')
 
 /** @param {string} html Styles and handlers are renamed, because the Content-Security-Policy would drop and report each. */
 function parsed(html) {
-  const quiet = html.replace(/<\/?[a-z][^<>]*>/gi, (tag) =>
+  const quiet = html.replace(REOPENED, '<$1x-').replace(/<\/?[a-z][^<>]*>/gi, (tag) =>
     tag.replace(/\s(style|on[a-z]+)(?=\s*=)/gi, ' data-$1').replace(/^(<\/?)style\b/i, '$1noframes').replace(/^<(?:base|link|meta)\b/i, '<wbr'));
   const lacksTable = /<tr\b/i.test(html) && !/<table\b/i.test(html); // Excel's fragment begins inside it
   return new DOMParser().parseFromString(lacksTable ? `<table>${quiet}` : quiet, 'text/html');
@@ -42,13 +47,13 @@ function lookOf(element, styles, outer) {
   const has = (style, pattern, tags, inherited = false) =>
     ((styles.get(style) ?? 'inherit') === 'inherit' ? inherited || element.matches(tags) : pattern.test(styles.get(style) ?? ''));
   const isHeading = outer.isHeading || element.matches('h1, h2, h3, h4, h5, h6, th');
-  const href = element.matches('a:not(.reference)') ? element.getAttribute('href')?.trim() ?? '' : '';
+  const href = element.matches('x-a:not(.reference)') ? element.getAttribute('href')?.trim() ?? '' : '';
   return {
     a: /^(?:https?:\/\/|mailto:)/i.test(href) ? href : outer.a,
-    strong: !isHeading && has('font-weight', /bold|[6-9]\d\d/, 'b, strong', outer.strong),
-    em: has('font-style', /italic|oblique/, 'i, em', outer.em),
-    s: outer.s || ['text-decoration', 'text-decoration-line'].some((style) => has(style, /line-through/, 's, del, strike')),
-    code: has('font-family', MONOSPACE, 'code, tt, kbd, samp', outer.code),
+    strong: !isHeading && has('font-weight', /bold|[6-9]\d\d/, 'x-b, x-strong', outer.strong),
+    em: has('font-style', /italic|oblique/, 'x-i, x-em', outer.em),
+    s: outer.s || ['text-decoration', 'text-decoration-line'].some((style) => has(style, /line-through/, 'x-s, del, x-strike')),
+    code: has('font-family', MONOSPACE, 'x-code, x-tt, kbd, samp', outer.code),
     keepsSpace: has(styles.has('white-space') ? 'white-space' : 'white-space-collapse', /pre|break-spaces/, '.message .text', outer.keepsSpace),
     isHeading,
     depth: outer.depth + 1,
@@ -62,6 +67,9 @@ export class ClipboardHtml {
   hasProse = false;
   #document;
   #plain;
+  #units = 0;
+  #breaks = 0;
+  #layouts; // tables that only arrange a page
 
   /**
    * Throws a RangeError beyond the limits.
@@ -69,17 +77,28 @@ export class ClipboardHtml {
    * @param {string} plain the clipboard's text
    */
   constructor(html, plain) {
-    if ((html.match(/<[a-z]/gi) ?? []).length > ELEMENTS_MAX) throw new RangeError('too many elements');
+    if ((html.match(/<(?:[a-z]|\/(?:p|br)\b)/gi) ?? []).length > ELEMENTS_MAX) throw new RangeError('too many elements');
     this.#document = parsed(html);
     this.#plain = plain;
+    this.#layouts = new Set([...this.#document.querySelectorAll('table')]
+      .flatMap((table) => [table.parentElement?.closest('table'), table.matches('[role=presentation]') && table]).filter(Boolean));
     this.root = this.#make('div', this.#nested(this.#children(this.#document.body, { depth: 0 })));
+    // Turndown's patterns take quadratic time on white space.
+    if (this.root.textContent?.match(/\s+/g)?.some(({ length }) => length > SPACE_MAX)) throw new RangeError('too much space');
   }
 
   /** @type {(name: string, children?: (Node | string)[]) => HTMLElement} */
   #make(name, children = []) {
+    if (name === 'br' && (this.#breaks += 1) > BREAKS_MAX) throw new RangeError('too many lines');
     const element = this.#document.createElement(name);
     for (const child of children) element.append(child);
     return element;
+  }
+
+  /** @param {string} text */
+  #count(text) {
+    this.#units += text.length;
+    if (this.#units > TEXT_MAX) throw new RangeError('too much text');
   }
 
   /** @type {(parent: Element, look: Look) => (Run | HTMLElement)[]} */
@@ -90,6 +109,7 @@ export class ClipboardHtml {
 
   /** @type {(text: string, look: Look) => (Run | HTMLElement)[]} */
   #text(text, look) {
+    this.#count(text + (look.a ?? ''));
     const hasWords = text.trim() !== '';
     this.hasProse ||= hasWords && !look.code;
     // Firefox copies no styles, but the plain text shows which line breaks count.
@@ -102,7 +122,7 @@ export class ClipboardHtml {
   #element(element, outer) {
     const name = element.localName;
     const styles = stylesOf(element);
-    const mention = element.matches('a.reference') && element.getAttribute('data-mention');
+    const mention = element.matches('x-a.reference') && element.getAttribute('data-mention');
     if (mention || element.matches(OWN_CONTROLS) || styles.get('mso-list') === 'ignore') {
       this.dropped += element.textContent;
       return mention ? this.#text(`@${mention}`, outer) : [];
@@ -111,7 +131,7 @@ export class ClipboardHtml {
     if (name === 'img') return this.#text(element.getAttribute('alt') ?? '', outer);
     if (element.matches('input[type=checkbox]')) return this.#text(element.hasAttribute('checked') ? '☑ ' : '☐ ', outer);
     if (name === 'pre') return [this.#code(element)];
-    if (element.matches('a:has(> .link-host)')) element.querySelector('bdi')?.nextSibling?.remove(); // the space before the host
+    if (element.matches('x-a:has(> .link-host)')) element.querySelector('bdi')?.nextSibling?.remove(); // the space before the host
     if (name === 'time' && element.closest('.message-head')) element.prepend(' ');
     if ((name === 'sup' || styles.get('vertical-align') === 'super') && /^-?\d+$/.test(element.textContent ?? '')) element.prepend('^');
     const items = this.#children(element, lookOf(element, styles, outer));
@@ -121,9 +141,10 @@ export class ClipboardHtml {
   /** @param {Element} element */
   #code(element) {
     for (const line of element.querySelectorAll('br, div:not(:has(br, div))')) line.after('\n');
+    this.#count(element.textContent ?? '');
     const pre = this.#make('pre', [element.textContent ?? '']);
     pre.lang = element.closest('.code-block')?.querySelector('.code-language')?.textContent ??
-      /language-(\S+)/.exec(element.querySelector('code')?.className ?? '')?.[1] ?? '';
+      /language-(\S+)/.exec(element.querySelector('x-code')?.className ?? '')?.[1] ?? '';
     return pre;
   }
 
@@ -132,7 +153,7 @@ export class ClipboardHtml {
     const name = element.localName;
     const level = name === 'p' && /level(\d)/.exec(styles.get('mso-list') ?? '')?.[1];
     const isLine = name === 'p' && (/^0[a-z]*$/.test(styles.get('margin-bottom') ?? '') || element.matches('[class^=Mso], li > p'));
-    const isLayout = /^t/.test(name) ? element.closest('table')?.matches('[role=presentation], :has(table)') : element.matches('.message, :has(> .message)');
+    const isLayout = /^t/.test(name) ? this.#layouts.has(element.closest('table')) : element.matches('.message, :has(> .message)');
     const block = this.#make(level ? 'li' : isLine || isLayout || !KEPT_BLOCK.test(name) ? 'div' : name, children);
     for (const attribute of ['colspan', 'rowspan', 'start', 'value']) {
       const value = element.getAttribute(attribute);

@@ -9,7 +9,7 @@ import { slices, tab } from '../store/state.js';
 const { preferences } = slices;
 const chosen = () => actions.get('marks', '')?.args.marks ?? preferences.get('web.marks');
 
-export const hasSlackMarks = () => (chosen() ?? preferences.get('web.marks.default') ?? memory.marks) === 'slack';
+export const hasSlackMarks = () => (chosen() ?? memory.marks).endsWith('slack');
 
 /** @type {(typed: string, stored?: string) => string} What is sent. `stored` is the text before an edit. */
 export const outgoing = (typed, stored) => toStored(typed, { hasSlackMarks: hasSlackMarks(), stored });
@@ -23,8 +23,8 @@ export function startMarks({ attention }) {
     if (attention.isOn) attention.attempt('The setting was not stored', () => actions.submit('marks', '', { marks }));
     else memory.marks = marks;
   });
-  // A node works the default out for each list of preferences, until it is stored.
-  watch(() => tab.hasPreferences && !chosen() && preferences.get('web.marks.default'), (marks) => {
+  // See askForMarks() in first_visit.js.
+  watch(() => tab.hasPreferences && chosen()?.split('auto:')[1], (marks) => {
     if (marks) attention.prefer('web.marks', marks).catch(() => {});
   });
 }

@@ -7,11 +7,11 @@ const withAids = onDemand(() => import('./writing_aids.js'), { isOptional: true 
 
 /** @param {import('./writing_aids.js').Box} box */
 export function assistWriting(box) {
-  const { field } = box;
+  const { field, signal } = box;
   /** @type {import('./writing_aids.js').WritingAids | undefined} */
   let aids;
   /** @param {(ready: import('./writing_aids.js').WritingAids) => void} use */
-  const aided = (use) => (aids ? use(aids) : withAids(({ WritingAids }) => use(aids ??= new WritingAids(box))));
+  const aided = (use) => (aids ? use(aids) : withAids(({ WritingAids }) => signal?.aborted || use(aids ??= new WritingAids(box))));
   let wantsPlain = false;
   for (const type of ['input', 'replace']) field.addEventListener(type, () => { if (aids || field.value) aided((ready) => ready.changed(type)); });
   // Android's keyboards do not say which key was pressed.
@@ -23,8 +23,8 @@ export function assistWriting(box) {
     replaceIn(field, step);
     if (field.selectionEnd === field.value.length) field.scrollTop = field.scrollHeight;
   });
-  window.addEventListener('keydown', ({ shiftKey, ctrlKey, metaKey }) => { wantsPlain = shiftKey && (ctrlKey || metaKey); });
-  window.addEventListener('keyup', () => { wantsPlain = false; });
+  window.addEventListener('keydown', ({ shiftKey, ctrlKey, metaKey }) => { wantsPlain = shiftKey && (ctrlKey || metaKey); }, { signal });
+  window.addEventListener('keyup', () => { wantsPlain = false; }, { signal });
   field.addEventListener('paste', (event) => {
     if (event.defaultPrevented || wantsPlain) return;
     const { value, selectionStart, selectionEnd } = field;

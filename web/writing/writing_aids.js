@@ -6,7 +6,7 @@ import { catalog } from '../markup/emoji.js';
 import { textNodes } from '../messages/message_view.js';
 import { directory } from '../people/directory.js';
 import { cut } from '../lib/text.js';
-import { afterChange } from '../store/effects.js';
+import { afterChange, scope } from '../store/effects.js';
 import { slices, tab } from '../store/state.js';
 import { isInFence } from './lines.js';
 import { hasSlackMarks } from './marks.js';
@@ -16,6 +16,8 @@ import { convertedPaste } from './paste.js';
  * @typedef {object} Box
  * @property {HTMLTextAreaElement} field
  * @property {HTMLElement} host
+ * @property {string} [previewId]
+ * @property {AbortSignal} [signal] tells that the field is gone
  * @property {() => {typed: string, text: string}} message as it is in the box, and as it would be sent
  * @property {() => (text: string) => Promise<Mention[]>} mentionFinder each one looks a name up once
  */
@@ -43,7 +45,7 @@ function replaceAtOnce(field, replacement) {
 
 export class WritingAids {
   #box;
-  #text = make('div', { class: 'text', dir: 'auto', id: 'composer-preview', role: 'region', 'aria-label': 'Preview', tabindex: '0', hidden: '' });
+  #text = make('div', { class: 'text', dir: 'auto', role: 'region', 'aria-label': 'Preview', tabindex: '0', hidden: '' });
   #title = make('span', { role: 'status' });
   #plainButton = button('Paste as plain text', () => this.#pastePlain(), 'text-button');
   #element = make('div', { class: 'compose-preview', hidden: '' }, make('p', {}, this.#title, this.#plainButton), this.#text);
@@ -60,9 +62,11 @@ export class WritingAids {
   constructor(box) {
     this.#box = box;
     this.#findMentions = box.mentionFinder();
+    this.#text.id = box.previewId ?? 'composer-preview';
     box.host.prepend(this.#element);
     this.#element.addEventListener('mousedown', (/** @type {Event} */ event) => event.preventDefault()); // the keyboard stays
-    afterChange(() => [hasSlackMarks(), directory.version, [...slices.emoji].filter(([, emoji]) => emoji).length], () => this.#drawSoon());
+    const { stop } = scope(() => ({ preview: afterChange(() => [hasSlackMarks(), directory.version, [...slices.emoji].filter(([, emoji]) => emoji).length], () => this.#drawSoon()) }));
+    box.signal?.addEventListener('abort', stop);
   }
 
   /** @param {string} type "input", or "replace" if the box has another draft */

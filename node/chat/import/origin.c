@@ -9,12 +9,20 @@
 #include "chat/records/record_queries.h"
 
 #include <inttypes.h>
+#include <stdatomic.h>
 #include <stdio.h>
+#include <string.h>
 
-#define CHANNELS_MAX 32        /* of the account, and then of the cluster */
-#define SAMPLES_MAX 5          /* of those, with imported history */
-#define MESSAGES_MAX 3         /* of one channel: a reaction or a split message has another key */
-#define SOURCE_KEYS_MAX 150000 /* a person from Slack has three */
+#define CHANNELS_MAX 32         /* of the account, and then of the cluster */
+#define SAMPLES_MAX 5           /* of those, with imported history */
+#define MESSAGES_MAX 3          /* of one channel: a reaction or a split message has another key */
+#define SOURCE_KEYS_MAX 3000000 /* a person from Slack has three */
+#define RESULTS_MAX 4096
+#define RESULT_LIFETIME_MS 3600000
+#define ORIGIN_MASK UINT64_C(3)
+
+/* Each is a hash of an account and the hour, with the origin in its lowest bits. */
+static atomic_uint_fast64_t results[RESULTS_MAX];
 
 struct samples {
     struct chat *chat;
@@ -125,12 +133,30 @@ static int sample_cluster(struct samples *samples)
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
+/* Mattermost's key of a person is the username, which usually becomes the id. */
+static int find_in_mattermost(struct chat *chat, struct bytes user_id)
+{
+    char key[sizeof("mattermost:") + ACCOUNT_SUBJECT_BYTES_MAX];
+    (void)snprintf(key, sizeof(key), "mattermost:%.*s", (int)user_id.size,
+                   (const char *)user_id.data);
+    uint8_t hash[ACCOUNT_HASH_BYTES];
+    import_hash_source(bytes_of_text(key), hash);
+    struct buf id = {0};
+    int rc = chat_read_record(chat, RECORD_KEY(hash_key_record), &id);
+    if (rc == 0) {
+        rc = chat_read_record(chat, account_key_of_source(buf_bytes(&id), hash), &id);
+    }
+    const bool is_other = rc == 0 && !bytes_equal(buf_bytes(&id), user_id);
+    buf_finish(&id);
+    return is_other ? ERR_NOT_FOUND : rc;
+}
+
 static int stop_at_user(void *user_id, struct bytes key, struct bytes value)
 {
     return bytes_equal(value, *(const struct bytes *)user_id) ? ERR_EXISTS : 0;
 }
 
-int chat_find_origin(struct chat *chat, struct bytes user_id, enum origin *out)
+static int infer_origin(struct chat *chat, struct bytes user_id, enum origin *out)
 {
     const struct record_key people = RECORD_PREFIX(imported_user_record);
     struct record_key first = {0};
@@ -149,10 +175,40 @@ int chat_find_origin(struct chat *chat, struct bytes user_id, enum origin *out)
         *out = samples.count == 0 ? ORIGIN_UNKNOWN : ORIGIN_OTHER;
         return 0;
     }
+    rc = find_in_mattermost(chat, user_id);
+    if (rc == 0) {
+        *out = ORIGIN_OTHER;
+    }
+    if (rc != ERR_NOT_FOUND) {
+        return rc;
+    }
     rc = chat_walk_records(chat, NULL, people, SOURCE_KEYS_MAX, stop_at_user, &user_id);
     if (rc != 0 && rc != ERR_EXISTS) {
         return rc;
     }
     *out = rc == ERR_EXISTS ? ORIGIN_SLACK : ORIGIN_OTHER;
     return 0;
+}
+
+int chat_find_origin(struct chat *chat, struct bytes user_id, int64_t now_ms, enum origin *out)
+{
+    char key[64 + ACCOUNT_SUBJECT_BYTES_MAX];
+    (void)snprintf(key, sizeof(key), "%p %" PRId64 " %.*s", (void *)chat,
+                   now_ms / RESULT_LIFETIME_MS, (int)user_id.size, (const char *)user_id.data);
+    uint8_t hash[ACCOUNT_HASH_BYTES];
+    import_hash_source(bytes_of_text(key), hash);
+    uint64_t words[2];
+    memcpy(words, hash, sizeof(words));
+    atomic_uint_fast64_t *slot = &results[words[0] % RESULTS_MAX];
+    const uint64_t tag = words[1] & ~ORIGIN_MASK;
+    const uint64_t kept = atomic_load(slot);
+    if ((kept & ~ORIGIN_MASK) == tag) {
+        *out = (enum origin)(kept & ORIGIN_MASK);
+        return 0;
+    }
+    const int rc = infer_origin(chat, user_id, out);
+    if (rc == 0 && *out != ORIGIN_UNKNOWN) {
+        atomic_store(slot, tag | (uint64_t)*out);
+    }
+    return rc;
 }

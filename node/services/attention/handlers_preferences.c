@@ -1,4 +1,5 @@
 /* SetPreference and ListPreferences: what clients keep for the caller, on all of their devices. */
+#include "base/clock.h"
 #include "base/errors.h"
 #include "chat/attention/preferences.h"
 #include "chat/import/origin.h"
@@ -76,32 +77,19 @@ static int add_row(void *context, const struct preference *preference)
     return 0;
 }
 
-static bool has_row(const Raftogram__V1__ListPreferencesResponse *response, const char *key)
+/* The web UI stores "auto" to ask whether its user has come from Slack, and then the result. */
+static int resolve_marks(struct work *work, Raftogram__V1__Preference *row)
 {
-    for (size_t i = 0; i < response->n_preferences; i++) {
-        if (strcmp(response->preferences[i]->key, key) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Tells the web UI whether its user has come from Slack, until it has stored the setting. */
-static int add_default_marks(struct work *work, Raftogram__V1__ListPreferencesResponse *response)
-{
-    const char *key = "web.marks.default";
-    const bool is_decided = has_row(response, "web.marks") || has_row(response, key);
-    if (is_decided || !has_row(response, "web.visit") ||
-        response->n_preferences == PREFERENCES_MAX) {
+    if (strcmp(row->key, "web.marks") != 0 || strcmp(row->value, "auto") != 0) {
         return 0;
     }
     enum origin origin = ORIGIN_UNKNOWN;
-    const int rc = chat_find_origin(work->dispatch->chat, subject_of(work), &origin);
-    if (rc != 0 || origin == ORIGIN_UNKNOWN) {
-        return rc;
+    const int rc = chat_find_origin(work->dispatch->chat, subject_of(work),
+                                    clock_wall_ms(clock_system()), &origin);
+    if (origin != ORIGIN_UNKNOWN) {
+        row->value = (char *)(origin == ORIGIN_SLACK ? "auto:slack" : "auto:markdown");
     }
-    const char *marks = origin == ORIGIN_SLACK ? "slack" : "markdown";
-    return add_row(response, &(struct preference){bytes_of_text(key), bytes_of_text(marks)});
+    return rc;
 }
 
 static int compare_rows(const void *a, const void *b)
@@ -117,8 +105,8 @@ static void list_read(struct work *work)
         RAFTOGRAM__V1__LIST_PREFERENCES_RESPONSE__INIT;
     response.preferences = rows;
     int rc = chat_walk_preferences(work->dispatch->chat, subject_of(work), add_row, &response);
-    if (rc == 0) {
-        rc = add_default_marks(work, &response);
+    for (size_t i = 0; rc == 0 && i < response.n_preferences; i++) {
+        rc = resolve_marks(work, rows[i]);
     }
     if (rc == 0) {
         qsort((void *)rows, response.n_preferences, sizeof(Raftogram__V1__Preference *),

@@ -1,4 +1,4 @@
-// Long: three pages, and reloads.
+// Long: six pages, and reloads.
 // The list of drafts, and writing in a channel beside its open thread.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -91,4 +91,26 @@ test('the list leads to each draft, discards in all tabs, undoes that, and keeps
   await row('Copied').waitFor();
   assert.deepEqual([await row('').count(), await page.textContent('#drafts-count')], [5, '5']);
   await checkScreen(page, 'drafts', '#drafts-panel');
+});
+
+test('what two tabs wrote in one conversation outlives both, and is listed with names', async () => {
+  await scene.channel('both');
+  await scene.bob.call('SetProfile', { displayName: 'Søren Ray' }, RETRY);
+  await scene.root.send({ channelId: 'both', text: 'topic' });
+  const one = await scene.open(scene.ann, '#both/1/thread', { viewport: LAPTOP });
+  const [two, three] = [await one.context().newPage(), await one.context().newPage()];
+  await two.goto(one.url());
+  for (const page of [one, two]) await see(page, '#thread-panel #composer-text');
+  const isStored = (text) => Promise.all([one, two].map((page) => page.waitForFunction((wanted) => Object.values(localStorage).join().includes(wanted), text)));
+  for (const [page, text] of [[one, 'ask @bob'], [two, 'not `@bob`']]) {
+    await page.fill('#composer-text', `reply: ${text}`);
+    await page.click('#conversation .compose-stand-in');
+    await page.fill('#composer-text', `${text}!`);
+    await isStored(`${text}!`);
+  }
+  await Promise.all([one.close(), two.close()]);
+  await three.goto(`${scene.team.url}#general`);
+  await three.click('#drafts-button');
+  await see(three, '#drafts-list', 'Søren');
+  assert.deepEqual(await three.locator('#drafts-list .hit-text').allTextContents(), ['not `@bob`!\nask @Søren Ray!', 'reply: not `@bob`\nreply: ask @Søren Ray']);
 });

@@ -1,4 +1,4 @@
-// Long: four pages, and waits for previews to be read again.
+// Long: five pages, and waits for previews to be read again.
 // Forwarding a message, and what each reader then sees.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -27,6 +27,9 @@ test('a forward copies nothing, and its preview follows access, edits and deleti
   await page.keyboard.type('gener');
   await page.getByRole('searchbox', { name: 'Forward to' }).press('Enter');
   await see(page, '#forward-warning', 'Only the members of its conversation');
+  await page.fill('#forward-comment', '**so**');
+  await see(page, '#forward-preview strong', 'so');
+  await page.fill('#forward-comment', '');
   await page.keyboard.type('ما رأيك؟');
   await checkScreen(page, 'forward', '#forward-dialog');
   await page.keyboard.press('Enter');
@@ -75,4 +78,18 @@ test('a phone forwards to a new conversation without a connection, and an open c
   await see(page, '.link-preview', 'we move on Monday');
   const { channel: { channelId } } = await scene.root.call('MakeChannelPrivate', { channelId: 'news' }, RETRY);
   await see(page, `.link-preview[href^="#${channelId}"]`);
+});
+
+test('the warning of a message that was sent at once outlasts the next one, with its remedy', async () => {
+  const { channel: { channelId } } = await scene.ann.call('CreatePrivateChannel', { name: 'Hasty' }, RETRY);
+  const page = await scene.open(scene.ann, `#${channelId}`);
+  await page.fill('#composer-text[placeholder*=Hasty]', '@');
+  await page.locator('#mention-sent').waitFor({ state: 'attached' });
+  await page.fill('#composer-text', '@bob, look');
+  await page.keyboard.type('\nnext\n');
+  await see(page, '#messages', 'next');
+  await see(page, '#mention-sent', /look.*is not in this conversation/);
+  await press(page, 'Add to the channel', '#mention-sent');
+  await page.locator('#mention-sent').waitFor({ state: 'hidden' });
+  await scene.bob.call('ReadHistory', { channelId });
 });

@@ -48,7 +48,10 @@ test('Slack’s marks are the default only for people from Slack, and programs s
   const defaultOf = async (client) => {
     assert.deepEqual((await client.call('ListPreferences')).preferences, []);
     await client.call('SetPreference', { key: 'web.visit', value: 'done' });
-    return (await client.call('ListPreferences')).preferences.find(({ key }) => key === 'web.marks.default')?.value;
+    assert.deepEqual((await client.call('ListPreferences')).preferences, [{ key: 'web.visit', value: 'done' }]);
+    await client.call('JoinChannel', { channelId: 'general' });
+    await client.call('SetPreference', { key: 'web.marks', value: 'auto' });
+    return (await client.call('ListPreferences')).preferences[0].value.replace('auto:', '');
   };
   assert.deepEqual([await defaultOf(root), await defaultOf(await claim('cy'))], ['markdown', 'slack']);
   await run('import', 'mattermost', writeMattermost(team.cluster.dir, 'crew', { mo: 'mo@example.com' }, [{ name: 'town', type: 'O', members: ['mo'], posts: [['mo', 1, 'hi']] }]));

@@ -66,6 +66,9 @@ export const CLIPBOARDS = {
   },
   incomplete: { html: '<b>half</b>', plain: 'half of it' },
   tooDeep: { html: `${'<div>'.repeat(200)}<b>a</b>`, plain: 'a' },
+  unclosed: { html: `<p>${Array.from({ length: 2000 }, (_, i) => `<b x=${i}>`).join('')}${'<p>x'.repeat(5000)}`, plain: 'x' },
+  endTags: { html: `<b>x</b>${'</p></br>'.repeat(20000)}`, plain: 'x' },
+  spaces: { html: `<b>x${'\u00a0'.repeat(30000)}x</b>`, plain: 'x' },
   tooLarge: { html: `<b>a</b><!--${'x'.repeat(2000000)}-->`, plain: 'a' },
   tooMerged: { html: `<table>${'<tr><td colspan=1000 rowspan=0><b>a</b></td></tr>'.repeat(30)}</table>`, plain: 'a' },
 };
