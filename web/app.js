@@ -16,7 +16,7 @@ import { Conversations } from './channels/conversations.js';
 import { Departures } from './channels/departures.js';
 import { Details } from './channels/details.js';
 import { directory } from './people/directory.js';
-import { DraftList } from './drafts/draft_list.js';
+import { startDrafts } from './drafts/drafts_start.js';
 import { byId, closeOnBackdrop, setText } from './lib/dom.js';
 import { explain } from './lib/format.js';
 import { groups } from './groups/known_groups.js';
@@ -456,7 +456,7 @@ for (const start of [startNavigation, startOpenChannel, startTitle, startCluster
 afterChange(() => tab.connection.shown, () => outboxView.render());
 timeline.addEventListener('messages', ({ detail }) => { if (detail.some(({ isImported }) => isImported)) channels.suspectImport(); });
 timeline.addEventListener('change', () => outbox.dropShown());
-new DraftList(parts); // eslint-disable-line no-new
+startDrafts(parts);
 startMarks(parts);
 watchVersion(client);
 watchShares(composer);

@@ -3,16 +3,13 @@
 import { Drafts } from '../compose/drafts.js';
 import { icon, make, part, setText } from '../lib/dom.js';
 import { memory } from '../lib/memory.js';
-import { onDemand } from '../lib/on_demand.js';
 import { threadHash, threadInAddress } from '../messages/message_rows.js';
 import { watch } from '../store/effects.js';
 import { place, slices, tab } from '../store/state.js';
+import { DraftsPanel } from './drafts_panel.js';
 
 /** @typedef {import('../compose/drafts.js').Entry & {channelId: string}} Text */
 /** @typedef {Text & {uploads: import('../files/upload.js').Upload[]}} Draft */
-
-const sheet = ['../search/search_panel.css', './drafts.css'].map((path) => new URL(path, import.meta.url));
-const withPanel = onDemand(() => import('./drafts_panel.js'), { sheet });
 
 const REDRAW_MS = 150; // not at every keystroke
 
@@ -22,7 +19,7 @@ export class DraftList {
   button = make('button', { type: 'button', class: 'place-row', id: 'drafts-button', hidden: '' }, icon('edit'), 'Drafts', this.#count);
   #hint = make('a', { class: 'draft-hint', id: 'draft-hint', hidden: '' }, icon('edit'), 'Continue your draft in a thread');
   #tabs = new BroadcastChannel('raftogram.drafts');
-  /** @type {import('./drafts_panel.js').DraftsPanel | undefined} */
+  /** @type {DraftsPanel | undefined} */
   #panel;
   #timer = 0;
 
@@ -35,10 +32,10 @@ export class DraftList {
     part('composer-text').addEventListener('replace', soon);
     part('saved-button').before(this.button);
     part('composer').before(this.#hint);
-    this.button.addEventListener('click', () => withPanel(({ DraftsPanel }) => {
+    this.button.addEventListener('click', () => {
       this.#panel ??= new DraftsPanel(this);
       this.#panel.toggle();
-    }));
+    });
     part('sidebar').addEventListener('click', (event) => {
       const channelId = /** @type {Element} */ (event.target).closest('.draft')?.closest('li')?.dataset.channelId;
       const drafts = channelId && !event.ctrlKey && !event.metaKey ? this.#in(channelId) : [];
@@ -54,6 +51,7 @@ export class DraftList {
       const { channelId } = parts.composer.place;
       if (key?.endsWith(`work.${channelId}`)) parts.composer.drafts?.adoptThreads();
     });
+    parts.composer.drafts?.adoptThreads();
   }
 
   /** @returns {Draft[]} */
