@@ -133,12 +133,15 @@ static int sample_cluster(struct samples *samples)
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
-/* Mattermost's key of a person is the username, which usually becomes the id. */
-static int find_in_mattermost(struct chat *chat, struct bytes user_id)
+/* Mattermost's key of a person is the username, whose dots became hyphens in the id. */
+static int find_in_mattermost(struct chat *chat, struct bytes user_id, char separator)
 {
     char key[sizeof("mattermost:") + ACCOUNT_SUBJECT_BYTES_MAX];
     (void)snprintf(key, sizeof(key), "mattermost:%.*s", (int)user_id.size,
                    (const char *)user_id.data);
+    for (char *at = strchr(key, '-'); at != NULL; at = strchr(at + 1, '-')) {
+        *at = separator;
+    }
     uint8_t hash[ACCOUNT_HASH_BYTES];
     import_hash_source(bytes_of_text(key), hash);
     struct buf id = {0};
@@ -175,7 +178,10 @@ static int infer_origin(struct chat *chat, struct bytes user_id, enum origin *ou
         *out = samples.count == 0 ? ORIGIN_UNKNOWN : ORIGIN_OTHER;
         return 0;
     }
-    rc = find_in_mattermost(chat, user_id);
+    rc = find_in_mattermost(chat, user_id, '-');
+    if (rc == ERR_NOT_FOUND) {
+        rc = find_in_mattermost(chat, user_id, '.');
+    }
     if (rc == 0) {
         *out = ORIGIN_OTHER;
     }

@@ -54,8 +54,8 @@ test('Slack’s marks are the default only for people from Slack, and programs s
     return (await client.call('ListPreferences')).preferences[0].value.replace('auto:', '');
   };
   assert.deepEqual([await defaultOf(root), await defaultOf(await claim('cy'))], ['markdown', 'slack']);
-  await run('import', 'mattermost', writeMattermost(team.cluster.dir, 'crew', { mo: 'mo@example.com' }, [{ name: 'town', type: 'O', members: ['mo'], posts: [['mo', 1, 'hi']] }]));
-  assert.deepEqual([await defaultOf(await claim('mo')), await defaultOf(await claim('bob'))], ['markdown', 'slack']);
+  await run('import', 'mattermost', writeMattermost(team.cluster.dir, 'crew', { mo: 'mo@example.com', 'jo.ray': 'jo@example.com' }, [{ name: 'town', type: 'O', members: ['mo'], posts: [['mo', 1, 'hi']] }]));
+  assert.deepEqual([await defaultOf(await claim('mo')), await defaultOf(await claim('jo-ray')), await defaultOf(await claim('bob'))], ['markdown', 'markdown', 'slack']);
 });
 
 test('the preview shows what differs, and an edit gets back what was typed', async () => {
