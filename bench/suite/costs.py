@@ -112,6 +112,13 @@ COSTS = {
         Cost("erase", "seconds until all is erased", "erasing a person with {messages:,} messages", "s"),
         Cost("erase", "1 in flight, p99 ms", "another send meanwhile, p99", "ms", "without"),
     ],
+    "scheduled": [
+        Cost("sends", "from their time to the last one, s", "sending {due:,} messages that are due at once", "s"),
+        Cost("failover", "from their time to the last one, s", "the same if the leader is killed", "s"),
+        Cost("sends", "another send meanwhile, p99 ms", "another send meanwhile, p99", "ms", "without"),
+        Cost("idle", "CPU time of three nodes, ms per s", "CPU time per second while {waiting:,} wait", "ms",
+             "without"),
+    ],
     "push": [
         Cost("everyone", "from the end of the delay to the last request, s",
              "pushing an `@channel` to {devices:,} devices, after `push.delay`", "s"),

@@ -1,7 +1,16 @@
 /* Chooses the leader's jobs, requests those that run only on request, and waits for all to idle. */
 #include "base/check.h"
+#include "chat/scheduled/scheduled.h"
 #include "node_sim.h"
 #include "services/job_list.h"
+
+/* Everybody's roles allow sending everywhere. */
+static int find_claims(void *context, const struct scheduled *scheduled,
+                       struct scheduled_claims *out)
+{
+    *out = (struct scheduled_claims){.on_channel = REACH_PRIVATE};
+    return 0;
+}
 
 /* Only a team has a model for the commands of every job. */
 struct job_runner *sim_jobs_create_runner(const struct sim *sim)
@@ -14,6 +23,8 @@ struct job_runner *sim_jobs_create_runner(const struct sim *sim)
                                                                               : without_retention;
     struct job_runner *runner = NULL;
     CHECK(job_runner_create(features, &runner) == 0);
+    job_runner_configure(
+        runner, (struct job_settings){.max_clock_offset_ms = 2000, .find_claims = find_claims});
     return runner;
 }
 

@@ -106,6 +106,7 @@ const ON_CHANNEL = {
   TrashChannel: [[on(), FORBIDDEN, OK, OK]],
   RestoreChannel: [[on(), FORBIDDEN, OK, OK]],
   GetUsers: [[on({ userIds: ['ann'], sequences: [1] }), NO_ACCOUNTS, NO_ACCOUNTS, NO_ACCOUNTS]],
+  ScheduleMessage: [[(channelId) => ({ message: { channelId } }), NO_ACCOUNTS, NO_ACCOUNTS, NO_ACCOUNTS]],
   CreateInvite: [[(channelId) => ({ isGuest: true, channelIds: [channelId] }), NO_ACCOUNTS, NO_ACCOUNTS, NO_ACCOUNTS]],
 };
 
@@ -244,7 +245,7 @@ const UNRELATED = `Status TransferLeadership Compact ListKeys Backup Verify AddM
   CreateToken ListTokens RevokeToken Propose Read Discover ListFileUsage DeleteUserFiles MoveFiles OwnFiles VerifyFiles
   SetPreference ListPreferences GetPushKey RegisterPush UnregisterPush TestPush ImportUser SetNotifications GetNotifications StopMail
   RequestPasswordReset SetEmail ConfirmEmail TestMail GetMailStatus
-  SetEmoji DeleteEmoji ListEmoji GetEmoji
+  SetEmoji DeleteEmoji ListEmoji GetEmoji ListScheduled CancelScheduled
   BeginTotp ConfirmTotp RemoveTotp SetCommands ListCommands
   SetGuest SetGroup DeleteGroup ListGroups SetOrganization GetOrganization GetLogo`.split(/\s+/);
 

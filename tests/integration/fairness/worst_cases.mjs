@@ -57,6 +57,9 @@ const inEachChannel = (fields) => async (member) => {
   return { request: (i) => ({ channelId: ids[i], ...fields }) };
 };
 
+/** @type {(message: object) => object} */
+const later = (message) => ({ message, sendUnixMs: Date.now() + 3600000 });
+
 /** @type {(member: Person, botId: string) => Promise<Person>} An app whose command is its id. */
 async function newBot({ workspace }, botId) {
   await workspace.admin.call('CreateBot', { userId: botId, roles: ['member'] });
@@ -397,6 +400,18 @@ const writes = {
     return { request: (i) => ({ channelId, rootSequence: i + 1, isFollowed: true }) };
   },
   UploadFile: async (member) => ({ request: upload(await publicChannel(member), MIB), calls: 20 }),
+  async ScheduleMessage(member) { // its trial does the work of the send
+    const message = { channelId: await publicChannel(member, longId()), mentioned: { groupIds: await largeGroups(member) } };
+    return { request: later({ ...message, payload: base64(controls(PAYLOAD_BYTES)) }), calls: SLOW_CALLS };
+  },
+  async ListScheduled(member) {
+    await member.callAll('ScheduleMessage', Array(17).fill(later({ channelId: await publicChannel(member), payload: base64(controls(PAYLOAD_BYTES)) })));
+    return { request: { withFiles: true }, calls: LARGE_CALLS, check: isOver(1) };
+  },
+  async CancelScheduled(member) { // it reads no content
+    const { scheduled } = await member.call('ScheduleMessage', later({ channelId: await publicChannel(member) }));
+    return { request: { scheduledId: scheduled.scheduledId }, mayFail: ['NOT_FOUND'] };
+  },
   async RunCommand(member) {
     await newBot(member, 'runner');
     return { request: { channelId: await publicChannel(member, longId()), name: 'runner', text: controls(16384) } };

@@ -38,6 +38,13 @@ describe('missed messages', needsRelay(), () => {
     return person.next();
   }
 
+  test('a reminder is mailed, though its author is the recipient', async () => {
+    const remy = await mailing.person('remy');
+    await until('the reminder', () => remy.call('ScheduleMessage', { message: { payload: Buffer.from('w-tea') }, isReminder: true, sendUnixMs: Date.now() + 500 }));
+    const mail = await remy.next();
+    assert.deepEqual([mail.subject, wordsOf(mail)], ['You have a reminder [chat.example.com]', ['w-tea']]);
+  });
+
   test('one mail gathers what would notify and is still unread and readable, once the hours begin', async () => {
     const bob = await mailing.person('bob');
     const [open, all, muted, read, trashed, moved] = await Promise.all(Array.from({ length: 6 }, () => mailing.channel(bob)));

@@ -4,6 +4,7 @@
 
 #include "base/random.h"
 #include "lib/failing_malloc.h"
+#include "unit/chat/scheduled/scheduled_fixture.h"
 
 /* ---- the memory store does without memory badly: it is spared ---- */
 
@@ -178,6 +179,27 @@ static void test_interactions_without_memory_end_up_the_same(void **state)
     assert_int_equal(outstanding, before);
 }
 
+/* The batch sends one, and then opens a channel for the notice about another. */
+static void test_scheduled_messages_without_memory_end_up_the_same(void **state)
+{
+    long before = begin();
+    struct fixture both[2];
+    for (int k = 0; k < 2; k++) {
+        open_with_contents(&both[k]);
+        add_app(&both[k]);
+    }
+    const uint64_t id = next_index(&both[0]);
+    struct scheduled_change late = later("a");
+    late.added.send_ms--;
+    apply_to_both(both, scheduling(later("a")));
+    apply_to_both(both, scheduling(late));
+    apply_to_both(both, sending(id, id + 1, DUE_MS + SCHEDULED_LATE_MS_MAX));
+    assert_int_equal(count_records(&both[0], "Lm"), 1);
+    fixture_close(&both[0]);
+    fixture_close(&both[1]);
+    assert_int_equal(outstanding, before);
+}
+
 static void test_members_without_memory_end_up_the_same(void **state)
 {
     long before = begin();
@@ -338,6 +360,7 @@ int main(void)
         cmocka_unit_test(test_apply_without_memory_changes_nothing),
         cmocka_unit_test(test_an_invited_guest_without_memory_ends_up_the_same),
         cmocka_unit_test(test_interactions_without_memory_end_up_the_same),
+        cmocka_unit_test(test_scheduled_messages_without_memory_end_up_the_same),
         cmocka_unit_test(test_members_without_memory_end_up_the_same),
         cmocka_unit_test(test_flush_without_memory_keeps_the_generation),
         cmocka_unit_test(test_queries_without_memory_say_so),

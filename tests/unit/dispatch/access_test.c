@@ -187,6 +187,9 @@ static const struct method_case {
     {DISPATCH_RUN_COMMAND, "{\"channelId\":\"a\",\"name\":\"x\"}", AUTH_SEND},
     {DISPATCH_PRESS_BUTTON, "{\"channelId\":\"a\",\"sequence\":1,\"actionId\":\"x\"}", AUTH_READ},
     {DISPATCH_GET_INTERACTION, "{\"channelId\":\"a\",\"sequence\":1}", AUTH_READ},
+    {DISPATCH_SCHEDULE_MESSAGE, "", AUTH_SEND}, /* these three: tests/integration/scheduled/ */
+    {DISPATCH_LIST_SCHEDULED, "", 0},
+    {DISPATCH_CANCEL_SCHEDULED, "", 0},
     {DISPATCH_SET_EMOJI, "{\"name\":\"ours\",\"aliasOf\":\"tada\"}",
      AUTH_USERS}, /* or an account */
     {DISPATCH_DELETE_EMOJI, "{\"name\":\"ours\"}", AUTH_USERS},

@@ -89,6 +89,10 @@ export const CALLS = {
   SendSignal: call((channel, { id }) => ({ kind: 'typing', userId: id })),
   RunCommand: call({ name: 'unknown' }),
   PressButton: call(({ root }) => ({ sequence: root, actionId: 'unknown' })),
+  ScheduleMessage: custom(async (session, { channelId }) => {
+    const { scheduled } = await session.call('ScheduleMessage', { message: { channelId, payload }, sendUnixMs: Date.now() + 3600000 });
+    await session.call('CancelScheduled', { scheduledId: scheduled.scheduledId });
+  }),
   GetInteraction: call(({ root }) => ({ sequence: root })),
   DiscardUpload: call(({ fileId }) => ({ fileId })),
   UploadFile: custom(uploadFile),

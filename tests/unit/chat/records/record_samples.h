@@ -26,6 +26,7 @@
 #include "chat/records/checker.h"
 #include "chat/records/record_queries.h"
 #include "chat/records/record_types.h"
+#include "chat/scheduled/scheduled.h"
 #include "chat/second_factor/second_factor.h"
 #include "chat/slack/slack.h"
 #include "chat/slack/ticket.h"
@@ -362,6 +363,24 @@ static inline void samples_use_app(struct chat *chat, int64_t now_ms)
     }
 }
 
+static inline void samples_schedule(struct chat *chat, int64_t now_ms)
+{
+    const struct scheduled_change change = {.added = {.user_id = bytes_of_text("visitor"),
+                                                      .send_ms = (uint64_t)now_ms + 1,
+                                                      .channel_id = bytes_of_text("visited"),
+                                                      .client_message_id = bytes_of_text("id"),
+                                                      .mentions = bytes_of_text("\1")},
+                                            .content.payload = bytes_of_text("later")};
+    struct buf value = {0};
+    struct buf entry = {0};
+    scheduled_change_encode(&change, &value);
+    struct command command = {.kind = COMMAND_SCHEDULED, .value = buf_bytes(&value)};
+    account_subject_key(change.added.user_id, command.guard.subject);
+    command_encode(&command, &entry);
+    samples_take(chat, &entry, now_ms);
+    buf_finish(&value);
+}
+
 /* A claim link for the account of samples_make_guest(). Format 12 then indexes both. */
 static inline void samples_index_addresses(struct chat *chat, int64_t now_ms)
 {
@@ -416,6 +435,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_trash_channel(samples->chat, samples->now_ms);
     samples_move_channel(samples->chat, samples->now_ms);
     samples_index_addresses(samples->chat, samples->now_ms);
+    samples_schedule(samples->chat, samples->now_ms);
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
 }
 
