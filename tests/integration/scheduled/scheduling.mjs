@@ -1,6 +1,6 @@
 // A team that schedules messages, on nodes whose clocks the test moves.
 import { Team, bearer } from '../lib/accounts.mjs';
-import { YEAR_MS, setClock } from '../lib/clock.mjs';
+import { DAY_MS, setClock } from '../lib/clock.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64, textOf } from '../lib/conversations.mjs';
 import { upload } from '../lib/files.mjs';
@@ -18,7 +18,7 @@ export class Scheduling {
     const self = new Scheduling();
     self.team = await Team.create({ auth: ROLES, ...options });
     self.cluster = self.team.cluster;
-    Object.assign(self.team.operator, bearer(self.team.issuer.token('operator', ['admin'], { exp: Math.floor((Date.now() + YEAR_MS) / 1000) })));
+    Object.assign(self.team.operator, bearer(self.team.issuer.token('operator', ['admin'], { exp: Math.floor((Date.now() + DAY_MS / 2) / 1000) })));
     self.advance(0);
     await self.team.start();
     self.boss = await self.person('boss', ['boss']);
