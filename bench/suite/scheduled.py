@@ -141,7 +141,7 @@ class Section(goals.Section):
         service.cluster.signal_node(killed, signal.SIGKILL)
         killed_at = time.time() - due
         service.cluster.await_end(killed)
-        service.leader = service.cluster.await_leader()
+        service.leader = clusters.await_condition("a new leader", service.cluster.leader)
         team.await_stored(channel, count, 0.1)
         service.restart(killed)
         time.sleep(goals.SETTLE_SECONDS)  # for any repeats

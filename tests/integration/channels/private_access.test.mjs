@@ -215,7 +215,7 @@ const ON_PART = {
 };
 
 // The table's callers get no further than to a permission of the cluster, so the audit log names no channel.
-const REFUSED_AT_ONCE = ['MakeChannelPrivate', 'CreateInvite', 'GetUsers'];
+const REFUSED_AT_ONCE = ['ScheduleMessage', 'MakeChannelPrivate', 'CreateInvite', 'GetUsers'];
 
 // After one of these, the channel is of no use for another call.
 const FINAL = ['DeleteChannel', 'RemoveChannelMember', 'TrashChannel', 'conversations.leave', 'conversations.archive'];
@@ -228,6 +228,7 @@ const LISTS = {
   ListThreads: [{}, { readerId: 'bob' }, { readerId: 'bob', unreadOnly: true }],
   SearchMessages: [{ query: 'said' }, { query: 'all', limit: 1 }],
   ListTrash: [{}, { limit: 1 }],
+  ListScheduled: [{}],
   WatchChannels: [{}, { prefix: 'pv' }, { readerId: 'ann' }, { joinedOnly: true, readerId: 'ann' }],
 };
 
@@ -245,7 +246,7 @@ const UNRELATED = `Status TransferLeadership Compact ListKeys Backup Verify AddM
   CreateToken ListTokens RevokeToken Propose Read Discover ListFileUsage DeleteUserFiles MoveFiles OwnFiles VerifyFiles
   SetPreference ListPreferences GetPushKey RegisterPush UnregisterPush TestPush ImportUser SetNotifications GetNotifications StopMail
   RequestPasswordReset SetEmail ConfirmEmail TestMail GetMailStatus
-  SetEmoji DeleteEmoji ListEmoji GetEmoji ListScheduled CancelScheduled
+  SetEmoji DeleteEmoji ListEmoji GetEmoji CancelScheduled
   BeginTotp ConfirmTotp RemoveTotp SetCommands ListCommands
   SetGuest SetGroup DeleteGroup ListGroups SetOrganization GetOrganization GetLogo`.split(/\s+/);
 

@@ -190,9 +190,8 @@ static const struct method_case {
     {DISPATCH_SCHEDULE_MESSAGE, "", AUTH_SEND}, /* these three: tests/integration/scheduled/ */
     {DISPATCH_LIST_SCHEDULED, "", 0},
     {DISPATCH_CANCEL_SCHEDULED, "", 0},
-    {DISPATCH_SET_EMOJI, "{\"name\":\"ours\",\"aliasOf\":\"tada\"}",
-     AUTH_USERS}, /* or an account */
-    {DISPATCH_DELETE_EMOJI, "{\"name\":\"ours\"}", AUTH_USERS},
+    {DISPATCH_SET_EMOJI, "", 0}, /* these two: tests/integration/emoji/ */
+    {DISPATCH_DELETE_EMOJI, "", 0},
     {DISPATCH_LIST_EMOJI, "{}", 0},
     {DISPATCH_GET_EMOJI, "{}", 0},
 };
