@@ -424,7 +424,7 @@ describe('a private channel', () => {
     const namesChannel = ({ fields }) => fields.some(({ name, message }) => /channel_id/.test(name) || (message && namesChannel(message)));
     assert.deepEqual(UNRELATED.filter((name) => namesChannel(METHODS.get(name).input) || namesChannel(METHODS.get(name).output)), []);
     const source = ['routes.c', 'events/events.h', 'files.h', 'hooks/hooks.h', '../../node/services/accounts/accounts.h',
-      '../../node/services/organization/organization.h']
+      '../../node/services/organization/organization.h', '../../node/services/emoji/emoji.h']
       .map((file) => readFileSync(join(ROOT, 'frontends/http', file), 'utf8')).join('').replace('"/" NOTIFICATIONS_STOP_PATH', '"/unsubscribe"');
     assert.deepEqual([...source.matchAll(/"(\/[^"]*)"/g)].map(([, path]) => path).sort(), Object.keys(ROUTES));
   });

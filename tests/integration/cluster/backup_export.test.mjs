@@ -47,6 +47,7 @@ mail: {url: "smtp://127.0.0.1:${relay.address().port}", from: chat@example.com}`
   await team.call(ann, 'SetStatus', { text: 'away 🌴' });
   await team.call(ann, 'SetAvatar', { image: Buffer.from(PNG, 'base64') });
   await team.call(bob, 'SetPreference', { key: 'draft', value: TEXT });
+  await team.call(bob, 'ScheduleMessage', { message: { channelId: 'a', payload: Buffer.from('later') }, sendUnixMs: Date.now() + 3600000 });
   await team.call(bob, 'SetNotifications', { settings: { isMailOff: true, timeZone: 'UTC', hours: [{ weekday: 1, fromMinute: 0, toMinute: 60 }] } });
   await assert.rejects(team.grpc(node, ann, 'SetEmail', { email: 'ann@example.com', password: PASSWORD }), /MAIL_FAILED/);
   await until('the failure', async () => (await team.call(team.root, 'GetMailStatus')).failures.length > 0);
@@ -122,6 +123,7 @@ test('accounts and preferences have their texts as text', () => {
   assert.deepEqual(find({ type: 'standing', userId: 'ann' }), [{ type: 'standing', userId: 'ann', isDisabled: false }]);
   assert.deepEqual(find({ type: 'avatar' }), [{ type: 'avatar', userId: 'ann', image: PNG }]);
   assert.deepEqual(find({ type: 'preference' }), [{ type: 'preference', userId: 'bob', key: 'draft', value: TEXT }]);
+  assert.deepEqual(find({ type: 'scheduledContent' }).map(({ userId, payload }) => [userId, atob(payload)]), [['bob', 'later']]);
   assert.ok(!all.includes('\u009b'), 'a control character reaches the terminal');
 });
 
@@ -159,7 +161,7 @@ test('there is no secret, and no hash but the checksum of a file', () => {
   for (const line of all.trimEnd().split('\n')) JSON.parse(line, (_, value) => (values.push(value), value));
   const opaque = values.filter((value) => typeof value === 'string' && /^[\w+/=-]{16,}$/.test(value));
   assert.deepEqual(new Set(opaque), new Set([fileId, sha256('contents'), privateId, ...hookIds, PNG, 'application/octet-stream', 'SetChannelPolicy',
-    'notificationSettings', 'unconfirmedAddress']));
+    'notificationSettings', 'unconfirmedAddress', 'scheduledMessage', 'scheduledContent']));
 });
 
 test('the manual lists exactly these types and members', () => {
