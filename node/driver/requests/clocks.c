@@ -257,6 +257,16 @@ static void update_alone(struct node *node, int64_t own_ms)
     clocks->booted_ms = booted_ms > clocks->booted_ms ? booted_ms : clocks->booted_ms;
 }
 
+/* Of two clocks that agree, median() follows this node's own, which would hide that it is ahead. */
+static int64_t measure_offset(const struct node *node, const struct readings *readings)
+{
+    const int64_t own_ms = readings->own_ms;
+    const int64_t low_ms = readings->sorted_ms[(readings->count - 1) / 2];
+    const bool is_slightly_ahead = own_ms > low_ms && agree(node, own_ms, low_ms) &&
+                                   count_agreeing(node, readings, own_ms) >= readings->majority;
+    return own_ms - (is_slightly_ahead ? low_ms : median(node, readings));
+}
+
 static void update_with_peers(struct node *node, int64_t own_ms)
 {
     struct node_clocks *clocks = &node->clocks;
@@ -268,7 +278,7 @@ static void update_with_peers(struct node *node, int64_t own_ms)
     }
     clocks->log_time_ms = choose(node, &readings);
     clocks->correction_ms = clocks->log_time_ms - own_ms;
-    clocks->offset_ms = own_ms - median(node, &readings);
+    clocks->offset_ms = measure_offset(node, &readings);
     int reported = count_agreeing(node, &readings, clocks->log_time_ms) - readings.assumed;
     if (reported >= readings.majority) {
         clocks->has_agreed = true;

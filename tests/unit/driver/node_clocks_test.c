@@ -90,6 +90,19 @@ static void test_a_majority_may_move_the_time(void **state)
     assert_dated(scene, YEAR_MS);
 }
 
+/* Scheduled messages wait for that long. */
+static void test_of_two_close_clocks_the_later_one_has_the_offset(void **state)
+{
+    struct scene *scene = *state;
+    net_isolate(scene->net, scene->third);
+    net_run(scene->net, 3 * NS_PER_S);
+    set_clock(scene, scene->leader, 1500);
+    net_run(scene->net, 2 * NS_PER_S);
+    assert_dated(scene, 1500);
+    assert_in_range(net_status(scene->net, scene->leader).clock_offset_ms, 1500 - CLOSE_MS, 1500);
+    assert_int_equal(net_status(scene->net, scene->follower).clock_offset_ms, 0);
+}
+
 static void test_of_two_clocks_the_last_agreed_time_picks_the_right_one(void **state)
 {
     struct scene *scene = *state;
@@ -193,6 +206,7 @@ int main(void)
         TEST(test_a_leader_within_the_limit_uses_its_own_clock),
         TEST(test_a_leader_that_jumps_uses_the_median_at_once),
         TEST(test_a_majority_may_move_the_time),
+        TEST(test_of_two_close_clocks_the_later_one_has_the_offset),
         TEST(test_of_two_clocks_the_last_agreed_time_picks_the_right_one),
         TEST(test_of_two_clocks_after_a_restart_the_earlier_one_wins),
         TEST(test_a_clock_behind_the_log_loses_after_a_restart),
