@@ -11,7 +11,7 @@
 
 /* Each of these weighs as much as a short message. */
 enum { WEIGHT_BYTES = 4096, WEIGHT_RECORDS = 8 };
-#define RECEIPT_LOOKS 4
+#define GROUP_RECEIPTS 16
 
 struct step {
     struct record_access records;
@@ -39,21 +39,29 @@ static struct client_id_digest digest_request(const struct scheduled_change *cha
     return digest;
 }
 
-/* A new receipt lands at a random place among its owner's, and removes expired ones behind it. So
- * few of those remain, without an index or a job. */
+/* The first byte of the digest divides a person's receipts into groups. In a full group, a new one
+ * evicts the oldest whose message is no longer listed, so none exceeds SCHEDULED_MAX. */
 static void add_receipt(struct step *step, const struct client_id_digest *digest,
                         const struct scheduled_receipt *receipt)
 {
     struct record_access *records = &step->records;
-    const struct record_key prefix = RECORD_PREFIX(scheduled_receipt_record, step->subject);
-    struct record_key key = RECORD_KEY(scheduled_receipt_record, step->subject, digest->bytes);
-    struct bytes value;
-    for (size_t i = 0; i < RECEIPT_LOOKS && records_next(records, prefix, &key, &value); i++) {
-        struct scheduled_receipt other;
+    struct record_key group = RECORD_KEY(scheduled_receipt_record, step->subject, digest->bytes);
+    group.size -= sizeof(digest->bytes) - 1;
+    struct record_key key = {0};
+    struct record_key oldest = {0};
+    uint64_t oldest_id = UINT64_MAX;
+    size_t count = 0;
+    for (struct bytes value; records_next(records, group, &key, &value); count++) {
+        struct scheduled_receipt other = {0};
         records_fail(records, RECORD_DECODE(scheduled_receipt_record, value, &other));
-        if (records_is_expired(records, other.send_ms + SCHEDULED_RECEIPT_MS)) {
-            records_put(records, key, (struct bytes){0});
+        if (other.id < oldest_id &&
+            records_get(records, RECORD_KEY(scheduled_record, step->subject, other.id)).size == 0) {
+            oldest = key;
+            oldest_id = other.id;
         }
+    }
+    if (count >= GROUP_RECEIPTS && oldest.size > 0) {
+        records_put(records, oldest, (struct bytes){0});
     }
     RECORDS_PUT(records, receipt, scheduled_receipt_record, step->subject, digest->bytes);
 }

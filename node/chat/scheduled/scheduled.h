@@ -10,7 +10,6 @@
 #define SCHEDULED_DAY_MS UINT64_C(86400000)
 #define SCHEDULED_AHEAD_MS_MAX (366 * SCHEDULED_DAY_MS)
 #define SCHEDULED_LATE_MS_MAX UINT64_C(3600000)
-#define SCHEDULED_RECEIPT_MS (30 * SCHEDULED_DAY_MS) /* after the message's time, at least */
 #define SCHEDULED_HEAD_BYTES_MAX 4096
 /* Of a payload and its extras. A command must have space for the rest. */
 #define SCHEDULED_CONTENT_BYTES_MAX (COMMAND_PAYLOAD_BYTES_MAX - 2 * SCHEDULED_HEAD_BYTES_MAX)

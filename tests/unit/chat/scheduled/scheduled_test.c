@@ -1,6 +1,8 @@
 /* What apply decides about scheduled messages, whatever the leader proposes. */
 #include "unit/chat/scheduled/scheduled_fixture.h"
 
+#include <stdio.h>
+
 static void open_channel(struct fixture *f)
 {
     open_team(f);
@@ -74,20 +76,33 @@ static void test_the_allowance_pays_for_the_inbox_items_in_advance(void **state)
     fixture_close(&f);
 }
 
-static void test_expired_receipts_do_not_pile_up(void **state)
+static struct command_result remind(struct fixture *f, unsigned number)
 {
+    char id[16];
+    struct scheduled_change change = later("");
+    (void)snprintf(id, sizeof(id), "%u", number);
+    change.added.client_message_id = bytes_of_text(id);
+    return apply(f, scheduling(change));
+}
+
+static void test_receipts_are_limited_and_those_of_listed_and_recent_ones_stay(void **state)
+{
+    enum { COUNT = 5000, RECENT = 1000, KEPT_MAX = 4096 };
     struct fixture f;
     open_channel(&f);
-    for (uint64_t i = 0; i < SCHEDULED_MAX; i++) {
-        const char id = (char)(1 + i);
-        struct scheduled_change change = later("");
-        change.added.client_message_id = (struct bytes){&id, 1};
-        change.added.send_ms += 2 * i * SCHEDULED_RECEIPT_MS;
-        struct command command = scheduling(change);
-        command.timestamp_ms = (int64_t)change.added.send_ms - 1;
-        DONE(&f, command);
+    for (unsigned i = 0; i < COUNT; i++) {
+        const uint64_t id = remind(&f, i).sequence;
+        if (i >= SCHEDULED_MAX - 1) {
+            DONE(&f, scheduling((struct scheduled_change){.removed_id = id}));
+        }
     }
-    assert_in_range(count_records(&f, "Lr"), 1, SCHEDULED_MAX / 5);
+    assert_in_range(count_records(&f, "Lr"), RECENT, KEPT_MAX);
+    for (unsigned i = 0; i < COUNT; i++) {
+        if (i < SCHEDULED_MAX - 1 || i >= COUNT - RECENT) {
+            assert_true(remind(&f, i).deduplicated);
+        }
+    }
+    DONE(&f, scheduling(later("a")));
     NO_EFFECT_OF(&f, scheduling(later("a")), COMMAND_TOO_MANY_SCHEDULED);
     fixture_close(&f);
 }
@@ -100,7 +115,7 @@ int main(void)
         cmocka_unit_test(test_an_hour_late_is_the_limit_and_a_failure_is_final),
         cmocka_unit_test(test_a_refused_replacement_keeps_the_original),
         cmocka_unit_test(test_the_allowance_pays_for_the_inbox_items_in_advance),
-        cmocka_unit_test(test_expired_receipts_do_not_pile_up),
+        cmocka_unit_test(test_receipts_are_limited_and_those_of_listed_and_recent_ones_stay),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
