@@ -29,7 +29,8 @@ MARKDOWN_UNUSED_RULES = {
     "block": ["table", "code", "fence", "hr", "reference", "html_block", "lheading", "paragraph"],
     "inline": ["text", "linkify", "newline", "escape", "link", "image", "autolink", "html_inline", "entity"],
 }
-MARKDOWN_UNUSED_FILES = ("helpers/", "renderer.", "rules_core/", "parser_core.", "common/html_", "markdownit.", "index.")
+MARKDOWN_UNUSED_FILES = ("helpers/", "renderer.", "rules_core/", "parser_core.", "common/html_",
+                         "markdownit.", "index.")
 # What replaces its dependencies, which serve only the unused parts.
 MARKDOWN_IMPORTS = {
     'import * as mdurl from "mdurl";': "const mdurl = null;",

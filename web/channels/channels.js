@@ -204,10 +204,11 @@ export class Channels {
       if (marks?.unread > 0) besideDirects = Math.min(besideDirects, session.inboxBesideDirects);
     }
     // The inbox also has threads, and channels that are not listed.
-    const correction = this.inbox.isFull ? 0 : session.overridden.reduce((sum, item) => {
+    let correction = session.overridden.reduce((sum, item) => {
       const { isDirect, marks } = counts.get(item.channelId) ?? {};
       return sum + (isDirect && !item.root ? 0 : overrides.correction(item, marks?.read));
     }, 0);
+    if (this.inbox.isFull) correction = Math.min(0, correction + tab.inboxExcess);
     const inboxWith = (messages) => Math.max(messages, Math.max(this.inbox.unread, besideDirects + messages) + correction);
     totals.mentions = Math.max(totals.mentions, inboxWith(directs));
     totals.inbox = session.isJoinedOnly ? inboxWith(totals.inbox) : 0;

@@ -5,7 +5,7 @@ import { session, tab } from '../store/state.js';
 
 /** @typedef {{read: number, last: number, unread: number, mentions: number} | null | undefined} Marks */
 
-const UNREAD_MAX = 100; // the cluster counts no further
+export const UNREAD_MAX = 100; // the cluster counts no further
 const LIKELY_PAUSE_MS = 2000;
 const UNLIKELY_PAUSE_MS = 60000;
 

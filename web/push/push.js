@@ -4,6 +4,7 @@ import { part, setText } from '../lib/dom.js';
 import { explain } from '../lib/format.js';
 import { memory } from '../lib/memory.js';
 import { tab } from '../store/state.js';
+import { overrides } from '../store/overrides.js';
 
 const ONLY_IN_TAB = 'Only while a tab is open';
 export const HOME_SCREEN = 'For notifications on this device, tap Share, then "Add to Home Screen", and open the chat from there.';
@@ -122,7 +123,7 @@ export class Push {
       const { channelId, sequence, isThreadOnly } = notice.data ?? {};
       const marks = isThreadOnly ? null : channels.get(channelId)?.marks;
       const isDone = marks ? sequence <= (marks.unread === 0 ? marks.last : marks.read) : channels.inbox.unread === 0;
-      if (channelId && isDone) notice.close();
+      if (channelId && (isDone || overrides.isOpened(notice.data))) notice.close();
     }
   }
 

@@ -37,7 +37,9 @@ async function countBadge(channelId, sequence, inboxUnread) {
   const isDirect = /^pv[0-9a-f]{32}$/.test(channelId) && !last.privateIds.includes(channelId);
   const isNew = isDirect && sequence > (last.directs[channelId] ?? 0);
   const isInInbox = inboxUnread > last.inboxUnread;
-  const count = Math.max(0, last.count - last.inboxUnread) + inboxUnread + Number(isNew && !isInInbox);
+  // The cluster also counts the items that were opened ahead of a mark. They stay subtracted unless a mark may have moved.
+  const hasOnlyGrown = isInInbox || (isDirect && inboxUnread === last.inboxUnread);
+  const count = Math.max(hasOnlyGrown ? -Infinity : 0, last.count - last.inboxUnread) + inboxUnread + Number(isNew && !isInInbox);
   const directs = Object.fromEntries(Object.entries({ ...last.directs, ...(isNew && { [channelId]: sequence }) }).slice(-DIRECTS_MAX));
   await cache?.put('push/badge', new Response(JSON.stringify({ ...last, count, inboxUnread, directs })));
   return count;

@@ -17,7 +17,7 @@ import { SenderLease } from '../compose/sender_lease.js';
 import { Status } from '../raftogram.js';
 import { nameText } from '../people/names.js';
 import { itemOf } from '../store/overrides.js';
-import { storeOverrides } from '../unread/unread.js';
+import { storeOverrides } from '../unread/override_writes.js';
 
 /** @typedef {import('../app.js').Parts} Parts */
 /** @typedef {import('../store/actions.js').Action} Action */

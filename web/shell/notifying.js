@@ -17,7 +17,7 @@ export function startNotifying({ client, login, channels, person }) {
   /** @type {(select: () => unknown, act: () => unknown) => unknown} */
   const whenLoaded = (select, act) => watch(() => channels.isSwept && !tab.isLocked && select(), (isDue) => isDue && act());
   whenLoaded(() => [areNoticesOn(), tab.confirmations], () => push.follow(areNoticesOn(), login.session));
-  whenLoaded(() => [channels.inbox.unread, channels.totals.unread], () => push.review(channels));
+  whenLoaded(() => [channels.inbox.unread, channels.totals.unread, channels.totals.inbox], () => push.review(channels));
   whenLoaded(() => [areNoticesOn(), channels.statesVersion, tab.inboxChanges, place.channelId, tab.name], () => {
     if (!notices && !areNoticesOn()) return;
     withNotices(({ Notices }) => {

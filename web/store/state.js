@@ -73,6 +73,7 @@ export const tab = store.record({ name: 'tab', isPersisted: false }, {
   health: /** @type {import('../cluster/cluster_health.js').Health | null} */ (null),
   backups: /** @type {import('../backups/backup_health.js').BackupHealth | undefined} */ (undefined),
   inboxChanges: 0, // grows when the inbox is worth reading again
+  inboxExcess: Infinity, // unread items beyond those that the cluster counts, if a scan has told
   threadChanges: 0, // that the inbox may not know of
   repeatedRows: 0, // grows when the watch repeats a channel, as after a change of the overrides
   polls: 0, // grows when channels outside the list may have changed

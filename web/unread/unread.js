@@ -1,16 +1,15 @@
 // Catching up: the buttons in the sidebar, and keeping the overrides in step with the account's other devices.
 import { part, setText } from '../lib/dom.js';
-import { explain, tintOf } from '../lib/format.js';
-import { CALL_OPTIONS } from '../lib/forms.js';
+import { explain } from '../lib/format.js';
 import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
-import { actions, isTransient } from '../store/actions.js';
+import { actions } from '../store/actions.js';
 import { afterChange, follow, watch } from '../store/effects.js';
-import { PREFIX, entriesOf, merged, overrides, toMark } from '../store/overrides.js';
-import { session, tab } from '../store/state.js';
+import { overrides } from '../store/overrides.js';
+import { session, slices, tab } from '../store/state.js';
+import { slotOf, takeLost } from './override_writes.js';
 
 /** @typedef {import('../app.js').Parts} Parts */
-/** @typedef {import('../store/overrides.js').Entry} Entry */
 
 const load = () => import('./unread_panel.js');
 const withPanel = onDemand(load, { sheet: new URL('./unread.css', import.meta.url) });
@@ -38,32 +37,18 @@ export function paced(task) {
   };
 }
 
-/** @type {(parts: Parts, args: {entries: Entry[]}) => Promise<void>} Writes them on top of what the cluster has now. */
-export async function storeOverrides({ client, channels, attention, sidebar }, { entries }) {
-  const keyOf = (/** @type {Entry} */ [channelId]) => PREFIX + tintOf(channelId);
-  const { preferences } = await client.call('ListPreferences', {}, CALL_OPTIONS);
-  for (const key of new Set(entries.map(keyOf))) {
-    const own = entries.filter((entry) => keyOf(entry) === key);
-    const all = merged([...entriesOf(preferences.find((other) => other.key === key)?.value ?? ''), ...own]);
-    await attention.prefer(key, all.size > 0 ? JSON.stringify([...all]) : '').catch((error) => {
-      if (isTransient(error)) throw error;
-      memory.keepUnreadMarks(own.filter(([, field]) => field === 'u0').map(([channelId, , value]) => [channelId, value ? toMark(value) : undefined]));
-      sidebar.tell('Your account cannot store more unread marks. Conversations stay unread in this browser only.');
-    });
-  }
-  // Preferences are not announced, but a mark is, even one that does not move.
-  const [channelId] = entries.find(([id]) => channels.isListed(id)) ?? [channels.sorted.at(-1)?.channelId];
-  client.call('MarkRead', { channelId, sequence: 0 }).catch(() => {}); // the other devices also poll
-}
-
 /** @param {Parts} parts */
 export function startUnread(parts) {
   const { channels, attention, sidebar, timeline } = parts;
+  const waiting = () => memory.actions.find((/** @type {{kind: string}} */ { kind }) => kind === 'overrides')?.args.entries ?? []; // also another tab's
   overrides.change = (news) => {
-    const waiting = memory.actions.find((/** @type {{kind: string}} */ { kind }) => kind === 'overrides')?.args.entries ?? []; // also another tab's
-    const entries = [...new Map([...waiting, ...news].map((entry) => [`${entry[1]}/${entry[0]}`, entry])).values()];
+    const entries = [...new Map([...waiting(), ...news].map((entry) => [slotOf(entry), entry])).values()];
     if (news.length > 0) actions.submit('overrides', '', { entries }).catch((error) => sidebar.tell(`That was not stored: ${explain(error)}.`));
   };
+  afterChange(() => slices.preferences.version, () => {
+    const lost = takeLost();
+    if (lost.length > 0) overrides.change([...lost, ...waiting()]);
+  });
   afterChange(() => tab.repeatedRows, paced(() => attention.loadPreferences().catch(() => {})));
   window.addEventListener('storage', ({ key }) => { if (!tab.isConnected && key?.endsWith('/actions')) actions.resume(); });
   watch(() => ({ all: overrides.all, also: [session.overridden, tab.isConnected] }), ({ all }, before) => {
@@ -73,7 +58,7 @@ export function startUnread(parts) {
     for (const [channelId, field] of [...threads, ...before]) timeline.refreshThread(Number(field.slice(1)), channelId);
   }, []);
   // A deletion or an edit changes this, and an ordinary message does not.
-  const uncounted = () => [...overrides.all.keys()].map((id) => channels.get(id)?.marks).map((marks) => marks && marks.last - marks.unread);
+  const uncounted = () => [...overrides.all.keys()].map((id) => channels.get(id)?.marks).map((marks) => marks && [marks.read, marks.last - marks.unread]);
   watch(() => overrides.all.size > 0 && attention.isCurrent && [overrides.all, tab.inboxChanges, uncounted()], (isDue) => {
     if (overrides.all.size === 0) session.overridden = [];
     if (isDue) withCheck(({ checkSoon }) => checkSoon(parts));

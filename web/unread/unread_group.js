@@ -189,7 +189,8 @@ export class UnreadGroup {
     const { channelId, root, item } = this.source;
     const rest = root ? overrides.markIn(channelId, root) : memory.unreadMarkIn(channelId);
     const counted = this.#counted.filter(({ sequence }) => !(sequence >= Number(rest?.sequence)));
-    if (item) overrides.change([[channelId, `o${item.sequence}`, null]]);
+    // The cluster's mark may have passed the item since.
+    if (item) overrides.change([[channelId, `o${item.sequence}`, null], markEntry(channelId, 0, rest && rest.sequence < item.sequence ? rest : this.source.mark)]);
     if (item || counted.length === 0) return;
     const [{ sequence, message }] = counted;
     const mark = { sequence, count: counted.length + (rest?.count ?? 0), sinceMs: Number(message.timestampUnixMs), last: rest?.last ?? this.#end };

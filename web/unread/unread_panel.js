@@ -11,6 +11,7 @@ import { afterChange } from '../store/effects.js';
 import { overrides } from '../store/overrides.js';
 import { session, tab } from '../store/state.js';
 import { checkOverrides, scanInbox } from './inbox_scan.js';
+import { markOpened } from './opened_marks.js';
 import { askToReadAll, byPlace, markOf, unreadPart } from './read_all.js';
 import { paced } from './unread.js';
 import { UnreadGroup } from './unread_group.js';
@@ -29,12 +30,18 @@ const MOVES_MAX = 20; // look-ups in one check
 const keyOf = ({ channelId, root, item }) => `${root}/${item?.sequence}/${channelId}`;
 
 /** @param {Parts} parts The overrides of a channel that was made private follow it first, or they would be removed. */
-async function check({ client, channels, timeline }) {
+async function check(parts) {
+  const { client, channels, timeline } = parts;
   for (const channelId of [...overrides.all.keys()].filter((id) => !channels.isListed(id)).slice(0, MOVES_MAX)) {
-    const newId = await client.call('ReadHistory', { channelId, limit: 1 }).then(() => '', (error) => (isPassing(error) ? Promise.reject(error) : movedTo(error)));
-    if (newId) overrides.change(overrides.entries.flatMap(([id, field, value]) => (id === channelId ? [[id, field, null], [newId, field, value]] : [])));
+    const error = await client.call('ReadHistory', { channelId, limit: 1 }).then(() => undefined, (problem) => problem);
+    if (error && isPassing(error)) return;
+    const newId = movedTo(error);
+    const own = overrides.entries.filter(([id]) => id === channelId);
+    if (newId) overrides.change(own.flatMap(([id, field, value]) => [[id, field, null], [newId, field, value]]));
+    else if (error?.reason === 'CHANNEL_NOT_FOUND') overrides.change(own.map(([id, field]) => [id, field, null]));
   }
   await checkOverrides(client, (channelId) => !channels.hasListedJoined || channels.isListed(channelId) || channelId === timeline.channelId);
+  if (channels.hasListedJoined) await markOpened(parts);
 }
 
 /** @type {(() => void) | undefined} */

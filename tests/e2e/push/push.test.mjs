@@ -203,6 +203,14 @@ test('the icon also counts a pushed direct message, once', async () => {
     await show(JSON.stringify({ channelId, sequence, inboxUnread }));
     assert.equal(await until('the badge', () => worker.evaluate(() => self.badge)), badge);
   }
+  // A tab has counted 0 of the cluster's 2 items, because both were opened ahead of the mark.
+  await worker.evaluate(async () => {
+    self.badge = null;
+    const cache = await caches.open(`raftogram.push ${self.registration.scope}`);
+    await cache.put('push/badge', Response.json({ count: 0, inboxUnread: 2, directs: {}, privateIds: [] }));
+  });
+  await show(JSON.stringify({ channelId, sequence: '4', inboxUnread: 3 }));
+  assert.equal(await until('the badge', () => worker.evaluate(() => self.badge)), 1);
   await worker.evaluate(async (tag) => (await self.registration.getNotifications({ tag }))[0].close(), channelId);
   await page.goto(`${team.url}#general`);
   await isSubscribed();

@@ -2,6 +2,7 @@
 // Long: two devices go through each way of marking, also without a connection.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { tintOf } from '../../../web/lib/format.js';
 import { until } from '../../integration/lib/cluster.mjs';
 import { findings } from '../lib/axe.mjs';
 import { assertNoComplaints, launch, WITHOUT_WORKER } from '../lib/browser.mjs';
@@ -128,7 +129,7 @@ test('what arrives during the question stays unread', async () => {
   await shows('2 0 c28 @2 62 c29 99+');
   await press(laptop, 'Mark as read', '#confirm-dialog');
   await shows('1 0 c28 @1 1');
-  await until('no overrides', async () => !(await ann.call('ListPreferences', {})).preferences.some(({ key }) => key.startsWith('web.unread/')));
+  await until('no overrides', async () => !(await ann.call('ListPreferences', {})).preferences.some(({ key, value }) => key.startsWith('web.unread/') && value.includes('{')));
 });
 
 test('no row moves under the pointer or a finger, and the key skips no unread conversation', async () => {
@@ -194,6 +195,7 @@ test('an old message has a date on the screen, also within a long run of one aut
 
 test('an account without room for preferences keeps the mark in the browser, and says so', async () => {
   await go(laptop, 'c01');
+  await ann.call('SetPreference', { key: `web.unread/${tintOf('c01')}`, value: '' }, RETRY);
   const { preferences } = await ann.call('ListPreferences', {});
   for (let i = preferences.length; i < 256; i += 1) await ann.call('SetPreference', { key: `other/${i}`, value: 'x' }, RETRY);
   await laptop.locator('#messages .message').press('u');
