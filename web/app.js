@@ -67,6 +67,7 @@ import { startHeldCalls } from './shell/held_notices.js';
 import { listProvisional, openProvisional, startProvisional } from './shell/provisional_directs.js';
 import { actions } from './store/actions.js';
 import { forgetUnread, startUnread } from './unread/unread.js';
+import { scheduledChanged, startScheduled, withScheduler } from './scheduled/scheduled.js';
 
 export { memory, restore, store };
 
@@ -141,12 +142,13 @@ const outbox = new Outbox({
   address: addressMessage,
   open: (channelId) => openProvisional(parts, channelId),
   onStored: (channelId) => channels.recount(channelId),
+  onScheduled: scheduledChanged,
   onMoved: moved,
   onRefused: (entry, error) => {
     const { kind, channelId } = entry;
     if (error.code === Status.PERMISSION_DENIED) client.refreshIdentity(); // a reloaded configuration is not announced
     if (kind) changeFailed(kind, error);
-    else if (channelId !== timeline.channelId) alertAbout(placeOfEntry(entry), `Your message was not sent: ${explain(error)}.`);
+    else if (channelId !== timeline.channelId) alertAbout(placeOfEntry(entry), entry.sendUnixMs ? `Your message was not scheduled: ${explain(error)}.` : `Your message was not sent: ${explain(error)}.`);
   },
 });
 const channels = new Channels({
@@ -190,7 +192,7 @@ const details = new Details({
 });
 const search = new SearchControls({ client, channels, timeline, person, ask: openSearchBox });
 /** @type {CommandRunner} */
-const commands = new CommandRunner({ client, login, channels, details, search, bots: apps.commands, send: sendTyped, goTo, onProfileChange: () => people.renamed() },
+const commands = new CommandRunner({ client, login, channels, details, search, bots: apps.commands, withScheduler, send: sendTyped, goTo, onProfileChange: () => people.renamed() },
   (channelId) => openProvisional(parts, channelId));
 const composer = new Composer({
   client,
@@ -222,7 +224,8 @@ timeline.rows.preview = (box) => withPreviews(({ LinkPreviews }) => {
 });
 const forwardSheets = ['./lib/dialogs.css', './attention/attention.css', './forward/forward.css'].map((path) => new URL(path, import.meta.url));
 const withForward = onDemand(() => import('./forward/forward_dialog.js'), { sheet: forwardSheets });
-new MessageActions({ timeline, composer, change, onForward: forward, onFlag: (flag, sequence) => attention.toggle(flag, sequence) }); // eslint-disable-line no-new
+const onRemind = (address) => withScheduler((scheduler) => scheduler.remindOf(address));
+new MessageActions({ timeline, composer, change, onRemind, onForward: forward, onFlag: (flag, sequence) => attention.toggle(flag, sequence) }); // eslint-disable-line no-new
 // Not on demand: people open it when the node that serves these files has failed.
 const panel = new ClusterPanel({ client, getToken: login.getPeerToken });
 
@@ -256,7 +259,7 @@ function identified(identity) {
     marks.forget();
     memory.subject = identity.subject;
   }
-  session.hello = { ...client.hello };
+  session.hello = { ...client.hello, unixMs: 0 }; // or each connection would redraw its readers
   login.learn(identity);
   person.refresh();
   accounts.loginChanged();
@@ -458,6 +461,7 @@ timeline.addEventListener('messages', ({ detail }) => { if (detail.some(({ isImp
 timeline.addEventListener('change', () => outbox.dropShown());
 startDrafts(parts);
 startMarks(parts);
+startScheduled(parts);
 watchVersion(client);
 watchShares(composer);
 followViewport();

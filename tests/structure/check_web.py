@@ -30,6 +30,7 @@ LAYERS = [
     {"apps", "channels"},
     {"admin", "attention", "unread"},
     {"drafts", "forward"},
+    {"scheduled"},
     {"shell"},
 ]
 LEVELS = {part: level for level, parts in enumerate(LAYERS) for part in parts}

@@ -15,7 +15,7 @@ import { statusSection } from './status_form.js';
 import { openTabbedDialog, section } from '../lib/tabbed_dialog.js';
 import { TokenList, apiTokenSections } from './token_list.js';
 import { actions } from '../store/actions.js';
-import { QUEUED } from '../lib/connection.js';
+import { queuedNote } from '../lib/connection.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /**
@@ -36,7 +36,7 @@ function profileSection(options) {
   const { userId } = options;
   const name = input('profile-name', { name: 'name', autocomplete: 'name', dir: 'auto', placeholder: userId });
   name.value = actions.get('name', '')?.args.displayName ?? directory.account(userId)?.displayName ?? '';
-  const action = async () => (await actions.submit('name', '', { displayName: name.value.trim() }) ? 'Saved.' : QUEUED);
+  const action = async () => (await actions.submit('name', '', { displayName: name.value.trim() }) ? 'Saved.' : queuedNote());
   return make('section', { class: 'part' }, pictureEditor(options),
     form({ id: 'profile-form', submit: 'Save name', action, look: '' }, field('Display name', name, `others mention you as @${userId}`)));
 }

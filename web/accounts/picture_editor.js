@@ -6,7 +6,7 @@ import { avatar } from '../people/names.js';
 import { askAndDo } from '../lib/question.js';
 import { MIDDLE, drawSquare, loadImage, sideOf } from '../people/square.js';
 import { actions } from '../store/actions.js';
-import { QUEUED } from '../lib/connection.js';
+import { queuedNote } from '../lib/connection.js';
 
 /** @typedef {import('../people/square.js').Crop} Crop */
 
@@ -95,12 +95,12 @@ async function edit(file, save) {
  * @returns {HTMLElement}
  */
 export function pictureEditor({ userId }) {
-  const queued = make('div', { class: 'part-note', 'aria-live': 'polite' }, actions.get('picture', '') ? QUEUED : null);
+  const queued = make('div', { class: 'part-note', 'aria-live': 'polite' }, actions.get('picture', '') ? queuedNote() : null);
   const problem = make('p', { class: 'form-error', role: 'alert', hidden: '' });
   const chooser = make('input', { id: 'picture-file', type: 'file', accept: 'image/*', hidden: '' });
   /** @param {string} image */
   const save = async (image) => {
-    setText(queued, await actions.submit('picture', '', { image }) ? '' : QUEUED);
+    queued.replaceChildren(await actions.submit('picture', '', { image }) ? '' : queuedNote());
     remove.hidden = image === '';
   };
   /** @param {() => Promise<void>} change */

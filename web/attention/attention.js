@@ -109,6 +109,7 @@ export class Attention {
 
   /** @returns {Promise<void>} */
   async loadPreferences() {
+    tab.accountPolls += 1;
     const writes = this.#writes;
     const { preferences } = await this.parts.client.call('ListPreferences', {}, CALL_OPTIONS);
     if (writes !== this.#writes) return this.loadPreferences();

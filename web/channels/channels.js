@@ -13,7 +13,7 @@ import { movedTo } from '../make_private/moves.js';
 import { onDemand } from '../lib/on_demand.js';
 import { textBefore } from './read_marks.js';
 import { isAddressed } from '../references.js';
-import { authorOf, threads } from '../lib/story.js';
+import { isKnownTo, threads } from '../lib/story.js';
 import { afterChange, batch, computed, derive, follow, isEqual } from '../store/effects.js';
 import { place, session, slices, tab } from '../store/state.js';
 import { actions } from '../store/actions.js';
@@ -639,7 +639,7 @@ export class Channels {
       if (this.#counts) return;
       const onChange = (channelId) => this.recount(channelId);
       const { name } = this.#person;
-      const isOwn = (message) => this.#memory.isOwn(message) || (name !== '' && authorOf(message) === name);
+      const isOwn = (message) => this.#memory.isOwn(message) || (name !== '' && isKnownTo(message, name));
       const isMention = (message) => isAddressed(directory.asReadBy(message, name), name);
       this.#counts = new MessageCounts({ client: this.#client, isOwn, isMention, onChange });
       queueMicrotask(() => this.#recountAll());

@@ -14,7 +14,7 @@ import { NoticeClaims } from './notice_claims.js';
 import { areNoticesOn } from './notice_settings.js';
 import { isAddressed } from '../references.js';
 import { isQuiet } from '../people/status.js';
-import { authorOf, staysInThread, threads } from '../lib/story.js';
+import { authorOf, isKnownTo, isReminder, staysInThread, threads } from '../lib/story.js';
 import '../push/sounded.js';
 import { slices } from '../store/state.js';
 
@@ -185,7 +185,7 @@ export class Notices {
     const { channelId, isDirect } = channel;
     const me = this.#person.name;
     const news = messages.filter((message) => !staysInThread(message) && !message.isImported && !message.aboutChannelId &&
-      authorOf(message) !== me && !this.#memory.isOwn(message) && Number(message.timestampUnixMs) >= (progress.notBeforeMs ?? 0));
+      !isKnownTo(message, me) && !this.#memory.isOwn(message) && Number(message.timestampUnixMs) >= (progress.notBeforeMs ?? 0));
     await groups.loadMentioned(news);
     const mention = news.find((message) => isDirect || isAddressed(directory.asReadBy(message, me), me));
     if (news.length === 0) return;
@@ -205,7 +205,8 @@ export class Notices {
     if (this.#progress.get(channelId) !== progress) return; // logged out or removed meanwhile
     const author = nameText(authorOf(chosen));
     let title = labelOf({ ...channel, name: channel.name || channelId });
-    if (isDirect) title = `${author} writes to you${channel.memberIds.length > 2 ? ' and others' : ''}`;
+    if (isReminder(chosen)) title = 'Reminder';
+    else if (isDirect) title = `${author} writes to you${channel.memberIds.length > 2 ? ' and others' : ''}`;
     else if (chosen === mention) title = `${author} mentions you in ${title}`;
     const words = attributedWords({ message: chosen, editorId: chosen.editorId }, TEXT_MAX);
     const notice = this.#notify(title, { body: `${author}: ${words || 'a new message'}`, tag: channelId, data: placeOf(channelId, chosen), renotify: true });

@@ -1,9 +1,10 @@
 // Stands between the message box and the outbox: a text that looks like a command gets past only if the user says so.
-import { COMMANDS, botCommands, commandIn, mayBeOfBot, misuseOf, obstacleOf } from './commands.js';
+import { COMMANDS, botCommands, commandIn, isTaken, mayBeOfBot, misuseOf, obstacleOf } from './commands.js';
 import { explain } from '../lib/format.js';
 import { begunCommand } from './mention_choices.js';
 import { held } from '../lib/held_calls.js';
 import { isProvisional } from '../people/new_directs.js';
+import { promptly } from '../lib/connection.js';
 
 /**
  * The box in which a text was entered.
@@ -12,6 +13,7 @@ import { isProvisional } from '../people/new_directs.js';
  * @property {string} written the text before its short codes became emoji
  * @property {boolean} isInThread
  * @property {boolean} hasFiles
+ * @property {boolean} [isLater] the text is to be scheduled
  * @property {() => boolean} isStillOpen
  * @property {(text: string) => void} post sends a message from it
  * @property {() => void} clear
@@ -47,7 +49,7 @@ export class CommandRunner {
     if (bots?.isDue) bots.load().then(onMore, () => {}); // entering a command reports the error
     const place = { isLoggedIn: this.#parts.login.subject !== '', isInThread, hasFiles: false };
     const word = begun.toLowerCase();
-    const found = [...COMMANDS, ...botCommands.values()].filter((command) => command.name.startsWith(word) && !obstacleOf(command, place));
+    const found = [...COMMANDS.filter((row) => !isTaken(row)), ...botCommands.values()].filter((command) => command.name.startsWith(word) && !obstacleOf(command, place));
     return found.some(({ name }) => name === word) ? [] : found.slice(0, CHOICES_MAX);
   }
 
@@ -83,6 +85,10 @@ export class CommandRunner {
       this.#running.add(text);
       failure = await held('RunCommand', () => bots.load()).then(() => '', explain);
       this.#running.delete(text);
+    } else if (bots?.isDue && commandIn(text)?.command?.yieldsToApp) {
+      this.#running.add(text);
+      await promptly(() => bots.load()).catch(() => {});
+      this.#running.delete(text);
     }
     const found = commandIn(text);
     if (failure) {
@@ -110,6 +116,7 @@ export class CommandRunner {
   async #run(command, rest, box) {
     const problem = obstacleOf(command, { ...box, isLoggedIn: this.#parts.login.subject !== '' }) || misuseOf(command, rest);
     if (problem) throw new Error(problem);
+    if (box.isLater && command.run) throw new Error('a command cannot be scheduled');
     const { channelId } = box;
     if (command.botId && isProvisional(channelId)) await held('RunCommand', () => this.#start(channelId));
     if (command.write) {

@@ -21,6 +21,7 @@ import { QUEUED } from '../lib/connection.js';
  * @property {(message: {channelId: string, text: string}) => boolean} send
  * @property {(channelId: string) => void} goTo
  * @property {() => void} onProfileChange
+ * @property {typeof import('../scheduled/scheduled.js').withScheduler} withScheduler
  */
 /** @typedef {Parts & {channelId: string, isStillOpen: () => boolean}} Context */
 /**
@@ -32,6 +33,7 @@ import { QUEUED } from '../lib/connection.js';
  * @property {string} [botId] of a bot's command, whose `takes` is only a hint
  * @property {boolean} [mayBeBare] `takes` is optional
  * @property {boolean} [needsLogin]
+ * @property {boolean} [yieldsToApp] an app may have taken its name before that was reserved
  * @property {boolean} [isNotForGuests]
  * @property {boolean} [isOfChannel] in a thread, it could be taken for a command about the thread
  * @property {(rest: string) => string} [write] returns the message to send
@@ -163,11 +165,23 @@ export const COMMANDS = [
       return '';
     },
   },
+  {
+    name: 'remind',
+    takes: 'me in 20 minutes to …',
+    about: 'Set a reminder',
+    mayBeBare: true,
+    needsLogin: true,
+    yieldsToApp: true,
+    run: (rest, { withScheduler }) => withScheduler((scheduler) => scheduler.remind(rest)),
+  },
   { name: 'shrug', takes: 'message', about: 'Add ¯\\_(ツ)_/¯', mayBeBare: true, write: (rest) => `${rest} ¯\\_(ツ)_/¯`.trimStart() },
 ];
 
 /** @type {Map<string, Command>} by name, as far as they are loaded */
 export const botCommands = new Map();
+
+/** @param {Command} command */
+export const isTaken = ({ name, yieldsToApp }) => yieldsToApp && botCommands.has(name);
 
 /**
  * Whether it takes the list of bots' commands to know what a text is. Theirs may begin with a digit.
@@ -181,7 +195,7 @@ export function mayBeOfBot(text) {
 /** @param {string} typed */
 function commandNamed(typed) {
   const name = typed.normalize('NFKC').toLowerCase();
-  return COMMANDS.find((row) => row.name === name) ?? botCommands.get(name);
+  return COMMANDS.find((row) => row.name === name && !isTaken(row)) ?? botCommands.get(name);
 }
 
 /**

@@ -4,6 +4,7 @@ import { setExcerpt } from '../markup/emoji_element.js';
 import { excerptOf, quoteWords } from '../messages/message_view.js';
 import { nameText } from '../people/names.js';
 import { authorOf, threads } from '../lib/story.js';
+import { QUEUED, queuedNote } from '../lib/connection.js';
 
 /** @typedef {import('./drafts.js').Edit} Edit */
 /** @typedef {[label: string, action: () => void]} Action */
@@ -79,7 +80,7 @@ export class ComposeStatus {
    */
   notify(text, ...actions) {
     this.#isQuestion = false;
-    this.#notice.replaceChildren(...text ? [make('span', {}, text), ...actions.map(buttonOf)] : []);
+    this.#notice.replaceChildren(...text ? [text === QUEUED ? queuedNote() : make('span', {}, text), ...actions.map(buttonOf)] : []);
   }
 
   /**

@@ -252,7 +252,8 @@ export class Composer {
     this.#changed();
   }
 
-  submit() {
+  // askTime() resolves to when it is to be sent, or to false.
+  submit(askTime) {
     if (this.#button.disabled || !this.#drafts) return;
     const draft = this.#drafts.text;
     const written = this.#field.value.trimEnd();
@@ -268,7 +269,11 @@ export class Composer {
       isInThread: place.thread !== 0,
       hasFiles: this.#files.at(place).length > 0,
       isStillOpen: () => this.#isAt(place),
-      post: (text) => this.#post(place, draft, outgoing(text)),
+      isLater: Boolean(askTime),
+      post: async (text) => {
+        const sendUnixMs = askTime && this.#uploads.check() && await askTime();
+        if (sendUnixMs !== false) this.#post(place, draft, outgoing(text), sendUnixMs);
+      },
       clear: () => this.#clear(place, draft),
       ask: (...notice) => this.#status.ask(...notice),
       tell: (text) => this.tell(place, text),
@@ -298,13 +303,13 @@ export class Composer {
     this.#render();
   }
 
-  #post(place, draft, text) {
-    if (!this.#isAt(place) || this.#drafts.text !== draft || !this.#maySend(text, () => this.#post(place, draft, text))) return;
+  #post(place, draft, text, sendUnixMs) {
+    if (!this.#isAt(place) || this.#drafts.text !== draft || !this.#maySend(text, () => this.#post(place, draft, text, sendUnixMs))) return;
     const message = { channelId: place.channelId, text, ...(place.thread && this.#thread.placing()), targetSequence: this.#targetSequence };
     this.#status.notify('');
     this.#field.focus();
     if (!this.#uploads.check()) return;
-    if (!this.#onSend({ ...message, files: this.#files.at(place) })) {
+    if (!this.#onSend({ ...message, sendUnixMs, files: this.#files.at(place) })) {
       this.tell(place, 'Your message was not sent: too many others are waiting.');
       return;
     }
@@ -402,6 +407,7 @@ export class Composer {
     if (!this.#count.hidden) setText(this.#count, `${byteCount(bytes)} of ${byteCount(bytesMax)}`);
     const isEmpty = this.#field.value.trim() === '' && !(edit ? edit.hasFiles : this.#files.at(this.place).length > 0);
     this.#button.disabled = isLong || this.#isFull || !this.isAllowed || isEmpty;
+    byId('later-button').disabled = this.#button.disabled;
     this.#uploads.render({ isAllowed: this.isAllowed, isEditing: Boolean(edit) });
   }
 }

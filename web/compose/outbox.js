@@ -6,6 +6,7 @@
 // Edits, deletions and reactions are messages too: their entries have a `kind`. One that fails blocks nothing,
 // and none waits for a failed message: their targets are stored already.
 // A message with `uploads` waits for those, and its author's later messages in the channel wait with it.
+// One with `sendUnixMs` is scheduled instead of sent, and blocks nothing if that fails.
 import { Status, isPassing, newClientMessageId } from '../raftogram.js';
 import { explainFileError } from '../files/file_words.js';
 import { explain } from '../lib/format.js';
@@ -15,6 +16,7 @@ import { SenderLease } from './sender_lease.js';
 import { wellFormed } from '../lib/text.js';
 import { UnsentFiles, copiesOf } from './unsent_files.js';
 import { isProvisional } from '../people/new_directs.js';
+import { UNHELD } from '../lib/held_calls.js';
 
 const ENTRIES_MAX = 200;
 const REUPLOADS_MAX = 2; // of a message whose files the cluster no longer has
@@ -25,7 +27,7 @@ const LOAD_MS = 10000; // for a browser that does not say what was kept
 const TURN_MS = 2000; // interval of the check whether another tab has left a channel
 
 // Errors that go away, but only after an action of an operator.
-const LASTING = new Set(['DISK_FULL', 'PAYLOAD_TOO_LARGE', 'FRAME_TOO_LARGE']);
+const LASTING = new Set(['DISK_FULL', 'TOO_MANY_SCHEDULED', 'PAYLOAD_TOO_LARGE', 'FRAME_TOO_LARGE']);
 
 // Errors that lie in the message itself, so the later ones need not wait for it.
 export const UNSENDABLE = ['INVALID_FIELD', 'PAYLOAD_TOO_LARGE', 'FRAME_TOO_LARGE', 'FILE_NOT_FOUND', 'TARGET_NOT_FOUND', 'CHANNEL_RESTRICTED'];
@@ -40,10 +42,10 @@ const needsWriter = (error) => (!isPassing(error) && error.reason !== 'CLOSED') 
 // Returns whether there is nothing left to do and no text to lose.
 const isMoot = ({ kind }, error) => (kind === 'REACTION' ? needsWriter(error) : kind === 'DELETE' && error.reason === 'TARGET_NOT_FOUND');
 
-const isBlocking = ({ kind, uploads, state, reason }) => !kind && !uploads && state === 'failed' && !UNSENDABLE.includes(reason);
+const isBlocking = ({ kind, uploads, sendUnixMs, state, reason }) => !kind && !uploads && !sendUnixMs && state === 'failed' && !UNSENDABLE.includes(reason);
 
-function describe(error, { uploads }) {
-  if (uploads) return explainFileError(error);
+function describe(error, { uploads, sendUnixMs }) {
+  if (uploads && (!sendUnixMs || /^(FILE|LOCATION)/.test(error.reason))) return explainFileError(error);
   return error.reason === 'FILE_NOT_FOUND' ? 'its files have expired, because they were not sent within an hour' : explain(error);
 }
 
@@ -57,6 +59,7 @@ export class Outbox {
   #address; // (entry, text) => its `text` and `mentioned`, once the names in it are looked up
   #open; // (channelId) of a provisional conversation; it calls move()
   #onStored;
+  #onScheduled;
   #onMoved; // (oldId, newId): the channel was made private; it calls move()
   #onRefused; // (entry, error): a node has refused it
   #onChange;
@@ -69,7 +72,7 @@ export class Outbox {
   #isIdentified = false; // a node has confirmed memory.subject: nothing is sent before
 
   // onChange() is called after every change of what `entriesIn` and the counts tell.
-  constructor({ client, memory, isShown, address, open, onStored, onMoved, onRefused, onChange }) {
+  constructor({ client, memory, isShown, address, open, onStored, onScheduled, onMoved, onRefused, onChange }) {
     this.#onMoved = onMoved;
     this.#address = address;
     this.#open = open;
@@ -77,6 +80,7 @@ export class Outbox {
     this.#memory = memory;
     this.#isShown = isShown;
     this.#onStored = onStored;
+    this.#onScheduled = onScheduled;
     this.#onRefused = onRefused;
     this.#onChange = onChange;
     this.#store = new OutboxStore({
@@ -165,7 +169,7 @@ export class Outbox {
 
   // Adds a message with `files`, the Uploads of its draft. Returns false if the outbox is full.
   // The same reaction as one that still waits takes that one back.
-  add({ channelId, authorId, kind, text, targetSequence = 0, files = [], inThread, alsoInChannel }) {
+  add({ channelId, authorId, kind, text, targetSequence = 0, files = [], inThread, alsoInChannel, sendUnixMs }) {
     if (this.isFull) return false;
     const same = kind === 'REACTION' && this.entriesIn(channelId).findLast((other) => other.kind === kind && other.state === 'sending' &&
       other.authorId === authorId && other.targetSequence === targetSequence && other.text === text);
@@ -186,6 +190,7 @@ export class Outbox {
       targetSequence, // of the message that it is about; 0: none
       inThread,
       alsoInChannel,
+      sendUnixMs,
       state: 'sending',
       note: '',
     });
@@ -529,7 +534,7 @@ export class Outbox {
       return true;
     }
     const files = entry.uploads ? uploads.map(({ record }) => record.stored) : entry.files;
-    const { channelId, authorId, kind, text, undoes, targetSequence, inThread, alsoInChannel } = entry;
+    const { channelId, authorId, kind, text, undoes, targetSequence, inThread, alsoInChannel, sendUnixMs } = entry;
     const clientMessageId = undoes ?? entry.clientMessageId;
     const about = targetSequence ? { kind, targetSequence, ...(inThread && { inThread, alsoInChannel }) } : {};
     if (files && !isProvisional(channelId)) about.fileIds = files.map(({ fileId }) => fileId);
@@ -544,6 +549,13 @@ export class Outbox {
       }
       if (entry.uploads) await Promise.all(uploads.map((upload) => upload.cacheImage()));
       const content = !kind || kind === 'EDIT' ? await this.#address(entry, message.text) : {};
+      if (sendUnixMs) {
+        await this.#client.call('ScheduleMessage', { message: { ...message, ...content }, sendUnixMs }, { ...UNHELD, signal });
+        this.#drop(entry);
+        this.#onScheduled();
+        this.#onChange();
+        return true;
+      }
       const { sequence } = await this.#client.send({ ...message, ...content }, { signal });
       entry.controller = null;
       if (undoes) this.#takeBack(entry, Number(sequence));
@@ -556,12 +568,13 @@ export class Outbox {
       if (error.reason === 'FILE_NOT_FOUND' && this.#uploadAgain(entry, about.fileIds)) return true;
       // The report of a change that is dropped does not replace that of one with the same error that needs a decision.
       const isRepeat = isMoot(entry, error) && this.#own.some((other) => other.kind && other.channelId === channelId && other.reason === error.reason);
-      if (needsWriter(error) && !isRepeat) this.#onRefused(entry, error);
+      const isFinal = needsWriter(error) || (sendUnixMs > 0 && error.reason === 'MEMBER_TOO_OLD'); // it would hold up the channel
+      if (isFinal && !isRepeat) this.#onRefused(entry, error);
       if (isMoot(entry, error)) this.#drop(entry);
-      else if (needsWriter(error)) this.#fail(entry, error);
+      else if (isFinal) this.#fail(entry, error);
       else entry.problem = explain(error);
       this.#onChange();
-      return needsWriter(error);
+      return isFinal;
     }
   }
 

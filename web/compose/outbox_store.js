@@ -10,7 +10,7 @@ const NEWS = 'raftogram.outbox'; // the BroadcastChannel
 const OLD_PREFIX = 'raftogram.outbox.'; // keys in localStorage, where earlier versions kept them
 const TEXTS = ['clientMessageId', 'channelId', 'authorId', 'text', 'clusterId', 'state', 'note'];
 const NUMBERS = ['order', 'createdMs', 'targetSequence'];
-const OPTIONAL = ['subject', 'kind', 'files', 'reason', 'inThread', 'alsoInChannel', 'uploads', 'followsFiles', 'undoes']; // not in rows of earlier versions
+const OPTIONAL = ['subject', 'kind', 'files', 'reason', 'inThread', 'alsoInChannel', 'sendUnixMs', 'uploads', 'followsFiles', 'undoes']; // not in rows of earlier versions
 const PIECE_BYTES = 4 * 1024 * 1024; // of a file in one transaction, which a message may have to wait for
 
 // Arrays sort after strings: messages, then files, then pieces.
@@ -23,9 +23,9 @@ const isWhole = (entry) => TEXTS.every((field) => typeof entry?.[field] === 'str
 
 // A row with a kind, files or a thread has its text in `change`. A tab of an earlier version then ignores it, and does
 // not send it as a reply, or without its files. `caption` hides a row from 0.2.0 in the same way, also a text
-// that it would send ahead of the files before it.
+// that it would send ahead of the files before it, or ahead of its time.
 function toRow({ text, ...rest }) {
-  if (rest.uploads || rest.followsFiles || rest.undoes) return { ...rest, caption: text };
+  if (rest.uploads || rest.followsFiles || rest.undoes || rest.sendUnixMs) return { ...rest, caption: text };
   return rest.kind || rest.files || rest.inThread ? { ...rest, change: text } : { ...rest, text };
 }
 const fromRow = ({ change, caption, ...rest } = {}) => ({ text: caption ?? change, ...rest });

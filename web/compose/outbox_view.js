@@ -9,6 +9,7 @@ import { UNSENDABLE } from './outbox.js';
 import { pending } from '../messages/pending_changes.js';
 import { copiesOf } from './unsent_files.js';
 import { UploadRow } from '../files/upload_row.js';
+import { timeText } from '../lib/times.js';
 
 const PENDING_MS = 1000; // a change that is stored sooner is never shown as pending
 
@@ -30,6 +31,7 @@ function otherPlaceOf({ inThread, alsoInChannel, targetSequence }) {
 function elementOf(entry, uploadRows) {
   const element = outboxElement(entry);
   const status = element.querySelector('.message-status');
+  if (entry.sendUnixMs) status.before(make('div', { class: 'edited is-apart' }, `It is not yet scheduled for ${timeText(entry.sendUnixMs)}.`));
   if (entry.files) status.before(attachmentsElement(entry.files));
   if (entry.uploads) status.before(make('ul', { class: 'uploads', 'aria-label': 'Files' }, ...uploadRows.map((row) => row.element)));
   return element;
@@ -127,10 +129,11 @@ export class OutboxView {
       return { note: `${note}.`, verbs: [...retry, 'Edit', 'Discard'] };
     }
     if (state === 'failed') {
-      const canEdit = hasText(entry) && UNSENDABLE.includes(reason);
+      const canEdit = hasText(entry) && (entry.sendUnixMs || UNSENDABLE.includes(reason));
       return { note: `${note}.`, verbs: [canRetry && !FINAL.includes(reason) && 'Retry', canEdit && 'Edit', 'Discard'].filter(Boolean) };
     }
     const outage = OUTAGES[this.#clusterState.shown];
+    const busy = entry.sendUnixMs ? 'Scheduling…' : 'Sending…';
     let waiting = '';
     if (isHeld) waiting = 'Waiting for the message before it';
     else if (outage) waiting = outage;
@@ -138,9 +141,9 @@ export class OutboxView {
     if (entry.uploads) {
       const setback = !waiting && this.#outbox.files.of(entry).find((upload) => upload.problem)?.problem;
       if (setback) return { note: `Trying again: ${explainFileError(setback)}…`, verbs: ['Try now', 'Cancel'] };
-      return { note: waiting || 'Sending…', verbs: ['Cancel'] };
+      return { note: waiting || busy, verbs: ['Cancel'] };
     }
-    return waiting ? { note: waiting, verbs: ['Discard'] } : { note: 'Sending…', verbs: [] };
+    return waiting ? { note: waiting, verbs: ['Discard'] } : { note: busy, verbs: [] };
   }
 
   #act(verb, entry) {

@@ -1,8 +1,8 @@
 // Lets a view wait for the connection, and say so.
-import { DEFER_MS, isTransient, isUnreachable } from '../store/actions.js';
+import { DEFER_MS, actions, isTransient, isUnreachable } from '../store/actions.js';
 import { watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
-import { setText } from './dom.js';
+import { make, setText } from './dom.js';
 
 export const WAITING = 'Waiting for a connection…';
 export const QUEUED = 'This is saved once you are connected.';
@@ -13,6 +13,15 @@ const waiters = [];
 const isUsable = () => tab.isConnected && tab.connection.shown !== 'quorum';
 
 watch(isUsable, (isBack) => { if (isBack) for (const wake of waiters.splice(0)) wake(true); });
+
+/** @param {HTMLElement} note says QUEUED, and is removed once no change waits. The queue reports a refusal. */
+export function queuedNote(note = make('span', {}, QUEUED)) {
+  const stop = watch(() => actions.deferredCount === 0, () => {
+    note.remove();
+    stop();
+  }, false);
+  return note;
+}
 
 /**
  * Resolves to undefined without a connection, or if the response is late. The caller then uses what the tab knows.

@@ -27,6 +27,8 @@ const BY_REASON = {
   GROUP_NOT_FOUND: 'there is no such group',
   TOO_MANY_ADDITIONS: 'you have added one of these people to 50 conversations that they have not read yet',
   TOO_MANY_GROUPS: 'there are too many groups. Delete one first',
+  TOO_MANY_SCHEDULED: 'you have 100 scheduled messages and reminders. Cancel one first',
+  SCHEDULED_NOT_FOUND: 'it was sent, changed or cancelled in the meantime',
   GUEST_ENDED: 'their last day as a guest has passed. Change it first',
   TOO_MANY_GUEST_CHANNELS: 'that guest is in too many channels. Remove them from some first',
   REMOVED_FROM_CHANNEL: 'you are no longer a member',
@@ -93,6 +95,7 @@ export function throwForManager(error) {
  */
 export function explain({ reason = '', code, message = '' }) {
   if (Object.hasOwn(BY_REASON, reason)) return BY_REASON[reason];
+  if (message.includes('send_unix_ms')) return 'its time has passed';
   if (message && DETAILED_CODES.includes(code) && !CODE_IN_TEXT.test(message)) return message;
   return BY_CODE[code ?? 0] ?? 'something went wrong';
 }

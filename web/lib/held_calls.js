@@ -47,6 +47,7 @@ export const LABELS = new Map(Object.entries({
   'Changing a group': 'SetGroup DeleteGroup',
   'Changing an emoji': 'SetEmoji DeleteEmoji',
   'Changing the organization': 'SetOrganization',
+  'Changing what is scheduled': 'ScheduleMessage CancelScheduled',
   'Taking a backup': 'TakeBackup',
   'Finalizing the upgrade': 'FinalizeUpgrade',
   'Sending a test': 'TestMail TestPush',

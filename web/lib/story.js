@@ -20,10 +20,16 @@ export const HOOK_MARK = '\udc00';
 // Who wrote a message: a user's id, or a key that no user can have. names.js shows both.
 export const authorOf = ({ authorId = '', isFromHook = false }) => (isFromHook ? authorId.replace(/^(hook:)?/, HOOK_MARK) : authorId);
 
+// No other message has its author as its sender.
+export const isReminder = ({ authorId = '', senderId = '' }) => senderId !== '' && senderId === authorId;
+
+// Whether a message is not new to a user, because they wrote it.
+export const isKnownTo = (message, userId) => authorOf(message) === userId && !isReminder(message);
+
 // Who wrote an edit. It is empty for an author's edit of their own words, but not of what another has sent in their name.
 export function editorOf(edit, message) {
   const writer = edit.senderId || authorOf(edit);
-  return edit === message || (writer === authorOf(message) && !message.senderId) ? '' : writer;
+  return edit === message || (writer === authorOf(message) && (!message.senderId || isReminder(message))) ? '' : writer;
 }
 
 export const isMemberChange = ({ kind }) => kind === 'JOINED' || kind === 'LEFT';

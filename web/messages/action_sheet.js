@@ -34,7 +34,9 @@ export function chooseAction({ element, thread }, view, photo) {
   const offered = new Map([...element.querySelectorAll(':scope > .actions > button')]
     .map((own) => [own.getAttribute('data-action') ?? '', own.getAttribute('aria-label') ?? '']));
   const mayReact = offered.delete('react');
-  const mayForward = offered.delete('forward');
+  const partners = new Map(); // the sheet has no room for more rows
+  if (offered.delete('forward')) partners.set('copy', item('forward', 'Forward'));
+  if (offered.delete('remind')) partners.set('save', item('remind', 'Remind me', 'clock'));
   const mayDelete = offered.delete('delete');
   dialog.append(make('div', { class: 'sheet-body' },
     make('p', { class: 'sheet-subject' }, nameElement(authorOf(message)), ' ', make('bdi', {}, ...withCustomEmoji(attributedWords(view)))),
@@ -42,8 +44,7 @@ export function chooseAction({ element, thread }, view, photo) {
       button({ action: 'react' }, { 'aria-label': 'React with another emoji' }, icon('react'))) : null,
     photo ? make('div', { class: 'sheet-pair' }, button({ verb: 'Save' }, { class: 'sheet-item' }, icon('down'), 'Save photo'),
       canSharePhoto(photo) ? button({ verb: 'Share' }, { class: 'sheet-item' }, icon('share'), 'Share photo') : null) : null,
-    ...[...offered].map(([action, label]) => (action === 'copy' && mayForward // the sheet has no room for another row
-      ? make('div', { class: 'sheet-pair' }, item('forward', 'Forward'), item(action, label)) : item(action, label))),
+    ...[...offered].map(([action, label]) => (partners.has(action) ? make('div', { class: 'sheet-pair' }, partners.get(action), item(action, label)) : item(action, label))),
     message.text ? item('copy-text', 'Copy text', 'file') : null,
     thread > 0 || photo ? null : item('jump', 'Jump to a date', 'calendar'),
     mayDelete ? item('delete', 'Delete') : null,

@@ -79,9 +79,11 @@ export class MessageActions {
   #change; // ({kind, targetSequence, text}) sends it
   #onFlag; // ('pin' or 'save', sequence) toggles it
   #onForward;
+  #onRemind;
   #versions;
 
-  constructor({ timeline, composer, change, onFlag, onForward }) {
+  constructor({ timeline, composer, change, onFlag, onForward, onRemind }) {
+    this.#onRemind = onRemind;
     this.#onForward = onForward;
     this.#onFlag = onFlag;
     this.#timeline = timeline;
@@ -158,6 +160,7 @@ export class MessageActions {
     else if (action === 'delete') this.#delete(row);
     else if (action === 'copy') copyBy(button, linkTo(row));
     else if (action === 'forward') this.#onForward({ channelId: row.transcript.channelId, view: viewOf(row), isCurrent: () => this.#isCurrent(row) });
+    else if (action === 'remind') this.#onRemind(placeOf(row.transcript.channelId, row.message));
     else if (action === 'unread') this.#timeline.markUnread(row);
     else if (action === 'pin' || action === 'save') this.#onFlag(action, sequence);
     else if (action === 'jump') askWhereToJump(this.#timeline);

@@ -13,7 +13,7 @@ import { markedNodes, plainText } from '../markup/markdown.js';
 import { avatar, mentionText, nameElement, nameText, senderNote } from '../people/names.js';
 import { showReactions } from './reactions_view.js';
 import { EVERYONE, isAddressed, isMentioned, references } from '../references.js';
-import { authorOf, isMemberChange } from '../lib/story.js';
+import { authorOf, isMemberChange, isReminder } from '../lib/story.js';
 import { cut } from '../lib/text.js';
 import { placeFocus } from '../lib/typing_focus.js';
 import { afterChange } from '../store/effects.js';
@@ -127,7 +127,7 @@ export function wordsOf(message, charactersMax = QUOTED_MAX) {
 // The same for a place that names the author: it also names anybody else who has sent or edited the text.
 export function attributedWords({ message, editorId }, charactersMax = QUOTED_MAX) {
   const note = (verb, userId) => (userId ? `(${verb} by ${nameText(userId)}) ` : '');
-  return note('sent', message.senderId) + note('edited', editorId) + wordsOf(message, charactersMax);
+  return note('sent', !isReminder(message) && message.senderId) + note('edited', editorId) + wordsOf(message, charactersMax);
 }
 
 // The same of a Quote of transcript.js.
@@ -199,7 +199,7 @@ function threadLinkOf({ count, hasMore, authorIds, lastUnixMs, unread }, href) {
 }
 
 const action = (name, label, key, attributes = {}) => make('button',
-  { type: 'button', tabindex: '-1', 'data-action': name, 'aria-label': label, title: key ? `${label} (${key})` : label, ...attributes }, icon(name));
+  { type: 'button', tabindex: '-1', 'data-action': name, 'aria-label': label, title: key ? `${label} (${key})` : label, ...attributes }, icon(name === 'remind' ? 'clock' : name));
 
 const OPENS_DIALOG = { 'aria-haspopup': 'dialog' };
 const actionGroups = new Map(); // to be copied, which is faster than to make them
@@ -219,6 +219,7 @@ function makeActions(may, hasVersions) {
     may.answer ? action('react', 'React', '+', OPENS_DIALOG) : null, ...answers, may.edit ? action('edit', 'Edit', 'E') : null,
     hasVersions ? action('versions', 'Earlier versions', '', OPENS_DIALOG) : null, action('copy', 'Copy link', 'C'),
     action('forward', 'Forward', 'F', OPENS_DIALOG),
+    may.save ? action('remind', 'Remind me', '', OPENS_DIALOG) : null,
     may.save ? action('save', may.save, 'S') : null, may.pin ? action('pin', may.pin, 'P') : null,
     inChannel('unread', 'Mark as unread', 'U'), may.delete ? action('delete', 'Delete', 'Del', OPENS_DIALOG) : null);
 }

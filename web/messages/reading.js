@@ -1,7 +1,7 @@
 // How far the user has read the open channel. The read mark follows what is on the screen. It stays behind unread
 // messages that went by unseen, and behind a message that the user has marked as unread.
 // The cluster's mark only grows, so "Mark as unread" is a second mark: see store/overrides.js.
-import { authorOf, hasRow, isPlain } from '../lib/story.js';
+import { hasRow, isKnownTo, isPlain } from '../lib/story.js';
 
 /** @typedef {import('./message_rows.js').Row} Row */
 /** @typedef {import('../store/overrides.js').Mark} Mark */
@@ -261,7 +261,7 @@ export class Reading {
     const sequence = Number(message.sequence);
     if (message.threadSequence && this.#channel?.seenReplies?.has(sequence)) this.#seenReplies.add(sequence);
     if (this.#seenReplies.has(sequence)) return false;
-    const isByUser = this.#person.name !== '' && authorOf(message) === this.#person.name;
+    const isByUser = this.#person.name !== '' && isKnownTo(message, this.#person.name);
     return isPlain(message) && !isByUser && !message.isImported && !transcript.isDeleted(message);
   }
 }

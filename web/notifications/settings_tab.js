@@ -3,7 +3,7 @@ import { make } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe, field, form } from '../lib/forms.js';
 import { joinAtMidnight, loadSettings, splitAtMidnight, withChange } from './hours.js';
 import { section } from '../lib/tabbed_dialog.js';
-import { QUEUED, promptly, whenConnected } from '../lib/connection.js';
+import { promptly, queuedNote, whenConnected } from '../lib/connection.js';
 import { actions } from '../store/actions.js';
 import { session } from '../store/state.js';
 
@@ -98,7 +98,7 @@ function settingsForm({ user, hasMail }, { isMailOff, timeZone, hours }) {
     if (hasHours.box.checked && after.hours.length === 0) throw new Error('Choose a day. For no notifications at all, set “Do not disturb” in your profile.');
     const isStored = await actions.append('notifications', { before, after });
     before = after;
-    return isStored ? 'Saved.' : QUEUED;
+    return isStored ? 'Saved.' : queuedNote();
   };
   return form({ id: 'notifications-form', submit: 'Save', action },
     hasMail ? section('Mail', user.isEmailConfirmed ? `Sent to ${user.email} when messages stay unread.` : 'Confirm your address under “Login”. Until then, you get no such mail.', wantsMail.element) : null,

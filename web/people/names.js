@@ -6,7 +6,7 @@ import { icon, make, perFrame, setText } from '../lib/dom.js';
 import { TINTS, initials, tintOf } from '../lib/format.js';
 import { isMisleading, skeletons } from '../lib/lookalike.js';
 import { onDemand } from '../lib/on_demand.js';
-import { HOOK_MARK, authorOf } from '../lib/story.js';
+import { HOOK_MARK, authorOf, isReminder } from '../lib/story.js';
 import { afterChange } from '../store/effects.js';
 
 const withAvatars = onDemand(() => import('./avatars.js'), { sheet: new URL('./people.css', import.meta.url), isOptional: true });
@@ -59,7 +59,7 @@ export function nameText(userId) {
  * The author of a message as plain text, with whoever wrote it under that id.
  * @param {{authorId?: string, isFromHook?: boolean, senderId?: string}} message
  */
-export const speakerText = (message) => `${nameText(authorOf(message))}${message.senderId ? ` (sent by ${nameText(message.senderId)})` : ''}`;
+export const speakerText = (message) => (isReminder(message) ? 'Reminder' : `${nameText(authorOf(message))}${message.senderId ? ` (sent by ${nameText(message.senderId)})` : ''}`);
 
 /**
  * A mention as plain text. It has the id too if the name is another's, or a word such as "channel".
@@ -103,11 +103,12 @@ export function nameElement(userId, { className, withId = false } = {}) {
 }
 
 /**
- * Names whoever wrote a message under another's id.
- * @param {{senderId?: string}} message
+ * Names whoever wrote a message under another's id, or marks a reminder.
+ * @param {{authorId?: string, senderId?: string}} message
  * @returns {HTMLElement | null}
  */
-export const senderNote = ({ senderId }) => (senderId ? make('span', { class: 'sent-by' }, 'sent by ', nameElement(senderId)) : null);
+export const senderNote = (message) =>
+  (message.senderId ? make('span', { class: 'sent-by' }, ...isReminder(message) ? [make('b', {}, 'Reminder')] : ['sent by ', nameElement(message.senderId)]) : null);
 
 /**
  * The colour of the id, or the next one that no namesake has, while there is one.

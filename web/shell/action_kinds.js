@@ -11,13 +11,14 @@ import { watch } from '../store/effects.js';
 import { place, session, slices, tab } from '../store/state.js';
 import { changeMembers, leaveForGood, setTopic } from './shared_changes.js';
 import { UNHELD } from '../lib/held_calls.js';
-import { isProvisional, realChannel } from '../people/new_directs.js';
+import { directIdOf, isProvisional, realChannel } from '../people/new_directs.js';
 import { loadSettings, withChange } from '../notifications/hours.js';
 import { SenderLease } from '../compose/sender_lease.js';
 import { Status } from '../raftogram.js';
 import { nameText } from '../people/names.js';
 import { itemOf } from '../store/overrides.js';
 import { storeOverrides } from '../unread/override_writes.js';
+import { withScheduler } from '../scheduled/scheduled.js';
 
 /** @typedef {import('../app.js').Parts} Parts */
 /** @typedef {import('../store/actions.js').Action} Action */
@@ -64,7 +65,7 @@ const changeProfile = (method) => async ({ client, people }, params) => {
   people.renamed();
 };
 
-/** @type {Record<string, {failure: (args: any) => string, send: Send}>} An empty failure is not reported. */
+/** @type {Record<string, {failure: (args: any) => string, send: Send, rescue?: (parts: Parts, args: any) => unknown}>} An empty failure is not reported. */
 const KINDS = {
   save: { failure: () => 'Your saved messages were not changed', send: ({ attention }, { value }, { key }) => attention.prefer(key, value) },
   theme: { failure: () => 'The theme was not stored', send: ({ attention }, { theme }) => attention.prefer('web.theme', theme) },
@@ -109,6 +110,13 @@ const KINDS = {
     },
   },
   overrides: { failure: () => 'What you marked as read or unread was not stored', send: storeOverrides },
+  remind: {
+    failure: () => 'A reminder was not set, and is now among your drafts',
+    rescue: ({ composer, channels }, { text }) => composer.receive({ channelId: directIdOf(channels, []), text: `/remind ${text}` }),
+    async send(_, __, action) {
+      if (await withScheduler((scheduler) => scheduler.sendReminder(action), true) === false) throw new Error('the app needs a reload');
+    },
+  },
   readInbox: { failure: () => 'The inbox was not marked as read', send: readKnownInbox },
   status: {
     failure: () => 'Your status was not changed',
@@ -167,6 +175,7 @@ export function startActions(parts) {
     send: (action) => sendInTurn(parts, action),
     onTaken: () => attention.refresh(),
     onRefused({ kind, args }, error) {
+      KINDS[kind]?.rescue?.(parts, args);
       const failure = KINDS[kind]?.failure(args);
       if (failure) sidebar.tell([...refusals.add(`${failure}: ${explain(error)}.`)].join(' '));
     },

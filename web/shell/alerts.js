@@ -98,6 +98,7 @@ class Alerts {
     return [...new Map(due().map((item) => [item.channelId, item])).values()].flatMap(({ channelId, address, isReply }) => {
       const channel = channels.about(channelId);
       if (!channel) return [];
+      if (channel.isDirect && channel.memberIds?.join() === tab.name) return [{ channelId, address, text: 'You have a reminder' }];
       const text = channel.isDirect ? `New direct message: ${channel.name}` : `New ${isReply ? 'reply' : 'mention'} in ${labelOf({ ...channel, name: channels.nameOf(channelId) })}`;
       return [{ channelId, address, text }];
     });

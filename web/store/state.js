@@ -13,6 +13,9 @@ export const session = store.record({ name: 'session', isPersisted: true }, {
   appIds: /** @type {string[]} */ ([]), // for a guest, whom GetUsers does not tell who is a bot
   notifications: /** @type {import('../notifications/hours.js').Settings | null} */ (null),
   hasMail: false,
+  hasScheduled: false,
+  scheduled: /** @type {{items: import('../scheduled/scheduled_list.js').Item[], tag: string} | null} */ (null),
+  clockOffsetMs: 0, // by which a node's clock is ahead of this device's
   inboxUnread: 0,
   inboxBesideDirects: 0, // the unread items that no direct conversation counts
   threadsUnread: 0,
@@ -76,6 +79,8 @@ export const tab = store.record({ name: 'tab', isPersisted: false }, {
   inboxExcess: Infinity, // unread items beyond those that the cluster counts, if a scan has told
   threadChanges: 0, // that the inbox may not know of
   repeatedRows: 0, // grows when the watch repeats a channel, as after a change of the overrides
+  accountPolls: 0, // grows when another device may have changed what the cluster does not announce
+  timeOriginMs: 0, // of performance.now(), by the node's clock
   polls: 0, // grows when channels outside the list may have changed
   imports: 0, // grows after signs of an import, which also changes what the cluster does not announce
 });

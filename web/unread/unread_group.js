@@ -3,7 +3,7 @@ import { icon, make, setText } from '../lib/dom.js';
 import { plural } from '../lib/format.js';
 import { button, describe } from '../lib/forms.js';
 import { memory } from '../lib/memory.js';
-import { authorOf, hasRow, isPlain } from '../lib/story.js';
+import { hasRow, isKnownTo, isPlain } from '../lib/story.js';
 import { messageHash, placeOf, threadHash } from '../messages/message_rows.js';
 import { fillMessage, messageElement } from '../messages/message_view.js';
 import { Transcript } from '../messages/transcript.js';
@@ -81,7 +81,7 @@ export class UnreadGroup {
   #isShown = (message) => isPlain(message) && (this.source.root > 0 || hasRow(message)) && !message.isImported && !message.isDeleted;
 
   /** @param {Message} message */
-  #counts = (message) => this.#isShown(message) && authorOf(message) !== this.#parts.person.name;
+  #counts = (message) => this.#isShown(message) && !isKnownTo(message, this.#parts.person.name);
 
   get #counted() { return [...this.#rows.values()].filter(({ message }) => this.#counts(message)); }
 

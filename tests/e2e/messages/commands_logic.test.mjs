@@ -68,7 +68,7 @@ test('/dm takes every leading name for a recipient, up to a colon', async () => 
     '@bob @5pm then': ['bob', '@5pm then'], '@bob and you?': ['bob', 'and you?'], '@bob @nobody hi': [],
   })) {
     const done = [];
-    const call = async (_, { userIds }) => ({ channel: done.push(userIds.join(' ')) });
+    const call = async (_, { userIds }) => ({ channel: { channelId: String(done.push(userIds.join(' '))) } });
     const parts = { login: { subject: 'ann' }, client: { call }, channels: { add() {} }, send: ({ text }) => done.push(text) };
     await new CommandRunner(parts).enter(`/dm ${written}`, { ask() {}, tell() {}, clear() {}, isStillOpen: () => false });
     assert.deepEqual(done, expected, written);

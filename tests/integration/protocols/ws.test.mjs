@@ -43,7 +43,8 @@ describe('WebSocket', () => {
       assert.equal(jsonrpc, '2.0');
       assert.equal(method, 'hello');
       assert.equal(id, undefined);
-      const { clusterId, version, heartbeatMs, ...rest } = params;
+      const { clusterId, version, heartbeatMs, unixMs, ...rest } = params;
+      assert.ok(Math.abs(unixMs - Date.now()) < 60000);
       assert.ok(heartbeatMs >= 1000);
       assert.match(clusterId, /^[0-9a-f]{32}$/);
       assert.equal(typeof version, 'string');

@@ -1,0 +1,144 @@
+// Long: several pages, and reloads.
+// Send later, reminders and their list.
+import assert from 'node:assert/strict';
+import { afterEach, test } from 'node:test';
+import { LAPTOP, PHONE } from '../lib/demo.mjs';
+import { RETRY, office, press, see } from '../lib/office.mjs';
+import { checkScreen } from '../lib/screens.mjs';
+
+const scene = office();
+const FILE = { name: 'q3.txt', mimeType: 'text/plain', buffer: Buffer.from('numbers') };
+const listed = async () => (await scene.ann.call('ListScheduled', {}, RETRY)).scheduled;
+const gone = (page, selector, hasText) => page.locator(selector, { hasText }).waitFor({ state: 'hidden' });
+afterEach(async () => { for (const { scheduledId } of await listed()) await scene.ann.call('CancelScheduled', { scheduledId }, RETRY); });
+
+async function enter(page, text, ...buttons) {
+  await page.fill('#composer-text', text);
+  for (const name of buttons) await press(page, name);
+}
+
+test('a reply with a file is scheduled, and another device edits, cancels, restores and sends it', async () => {
+  await scene.bob.send({ channelId: 'general', text: 'the numbers?' });
+  const laptop = await scene.open(scene.ann, '#general', { viewport: LAPTOP });
+  const phone = await scene.open(scene.ann, '#general/1/thread', { viewport: PHONE, hasTouch: true, isMobile: true });
+  await see(phone, '#thread-panel #composer-text');
+  await enter(phone, '/dm @bob too early', 'Send later');
+  await see(phone, '#composer-notice', 'cannot be scheduled');
+  await phone.setInputFiles('#attach-input', FILE);
+  await enter(phone, '@here they are', 'Send later');
+  await see(phone, '#schedule-result', '9:00');
+  await press(phone, 'Schedule');
+  await see(phone, '#scheduled-hint', 'A message is scheduled');
+  const [first] = await listed();
+  assert.equal(first.message.mentioned.isHere, true);
+  await laptop.click('#scheduled-hint');
+  await press(laptop, 'Edit or reschedule');
+  await laptop.fill('#schedule-text', 'for @bob <b>');
+  await press(laptop, 'Save');
+  await see(laptop, '#scheduled-list', '<b>');
+  await press(laptop, 'Cancel', '#scheduled-list');
+  await gone(phone, '#scheduled-hint');
+  await press(laptop, 'Undo');
+  await see(laptop, '#scheduled-outcome', 'scheduled again');
+  assert.deepEqual((await listed()).map(({ sendUnixMs }) => sendUnixMs), [first.sendUnixMs]);
+  await press(laptop, 'Send now');
+  await see(laptop, '#scheduled-panel', 'Nothing is scheduled');
+  const { messages: [, sent, ...more] } = await scene.bob.call('ReadHistory', { channelId: 'general' });
+  assert.deepEqual([sent.isThreadOnly, sent.mentioned.userIds, Boolean(sent.mentioned.isEveryone), more], [true, ['bob'], false, []]);
+  assert.equal(await (await scene.bob.download(sent.files[0].fileId)).text(), 'numbers');
+  const touch = await phone.context().newCDPSession(phone);
+  const { x, y } = await phone.locator('#thread .text').first().boundingBox();
+  await touch.send('Input.dispatchTouchEvent', { type: 'touchStart', touchPoints: [{ x: x + 5, y: y + 5 }] });
+  await see(phone, '#action-sheet');
+  await touch.send('Input.dispatchTouchEvent', { type: 'touchEnd', touchPoints: [] });
+  await press(phone, 'Remind me', '#action-sheet');
+  await see(phone, '#schedule-dialog', 'about this message');
+});
+
+test('reminders go by the clock of the server and the chosen zone, and alert; a failure has words', async () => {
+  await scene.channel('plans');
+  await scene.bob.send({ channelId: 'plans', text: 'which day?' });
+  await scene.ann.call('SetNotifications', { settings: { timeZone: 'Asia/Tokyo' } }, RETRY);
+  const page = await scene.open(scene.ann, '#plans', { viewport: LAPTOP, timezoneId: 'Europe/Berlin' });
+  await page.hover('#messages .message');
+  await press(page, 'Remind me');
+  await press(page, 'Set reminder');
+  await press(page, 'Dismiss');
+  await page.click('#scheduled-button');
+  await press(page, 'Send now');
+  await see(page, '#alert-announcer', 'You have a reminder');
+  await page.evaluate(() => {
+    const { now } = Date;
+    Date.now = () => now() - 3 * 3600000;
+  });
+  await enter(page, '/remind me in 20 minutes to stretch', 'Send');
+  await see(page, '#composer-notice', 'You will be reminded');
+  assert.ok(Math.abs((await listed())[0].sendUnixMs - Date.now() - 20 * 60000) < 60000);
+  await enter(page, '/remind me in 3 days اتصل بأمي', 'Send');
+  await page.selectOption('#schedule-zone', 'Asia/Tokyo');
+  await page.fill('#schedule-time', '09:00');
+  await see(page, '#schedule-result', /9:00.*Tokyo.*clock differs/);
+  await checkScreen(page, 'later-custom', '#schedule-dialog');
+  await press(page, 'Set reminder');
+  await see(page, '#scheduled-list', 'اتصل بأمي');
+  assert.equal((await listed())[1].sendUnixMs % 86400000, 0);
+  await scene.ann.call('ScheduleMessage', { message: { channelId: 'plans', text: 'Tuesday' }, sendUnixMs: Date.now() + 6000 });
+  await scene.root.call('ArchiveChannel', { channelId: 'plans', isArchived: true }, RETRY);
+  await page.reload();
+  await see(page, '#scheduled-hint', 'was not sent');
+  await page.locator('#channels a', { hasText: 'Notes to self' }).click();
+  await see(page, '#messages .message', /Reminder.*which day\?/s);
+  await page.click('#scheduled-button');
+  await see(page, '#scheduled-list', 'because the channel was archived');
+  await checkScreen(page, 'later-list', '#scheduled-panel');
+});
+
+test('nothing is lost or doubled by an outage, a lost response or an old node', async () => {
+  const page = await scene.open(scene.ann, '#general', { viewport: LAPTOP });
+  const link = { isDown: false, refusal: null, seen: new Set(), sockets: [] };
+  await page.routeWebSocket(/\/ws$/, (socket) => {
+    if (link.isDown) return socket.close();
+    const server = socket.connectToServer();
+    link.sockets.push(socket);
+    return socket.onMessage((frame) => {
+      const call = [JSON.parse(frame)].flat().find(({ method }) => method === 'ScheduleMessage');
+      if (call && link.refusal) return socket.send(JSON.stringify({ jsonrpc: '2.0', id: call.id, error: link.refusal }));
+      if (call && !link.seen.has(call.params.message.text)) server.onMessage(() => socket.close());
+      link.seen.add(call?.params.message.text);
+      return server.send(frame);
+    });
+  });
+  async function offline(write) {
+    await see(page, '#sidebar', /Connected/);
+    link.isDown = true;
+    await Promise.all(link.sockets.splice(0).map((socket) => socket.close()));
+    await write();
+    await see(page, '#composer-notice', 'once you are connected');
+    link.isDown = false;
+    await page.evaluate(() => window.dispatchEvent(new Event('online')));
+    await gone(page, '#composer-notice span');
+  }
+  await page.reload();
+  await offline(async () => {
+    await page.setInputFiles('#attach-input', FILE);
+    await enter(page, 'from a tunnel', 'Send later', 'Schedule');
+    await see(page, '#outbox', 'not yet scheduled');
+    await enter(page, '/remind me in 1 hour to surface', 'Send');
+  });
+  await gone(page, '#outbox .message');
+  assert.deepEqual((await listed()).map(({ message }) => atob(message.payload)).sort(), ['from a tunnel', 'surface']);
+  link.refusal = { code: -32601, message: 'no such method' };
+  await enter(page, 'too new', 'Send later', 'Schedule');
+  await see(page, '#outbox', 'once the server is upgraded');
+  await enter(page, 'not held up', 'Send');
+  await see(page, '#messages', 'not held up');
+  link.refusal = { code: 14, message: 'old', data: { reason: 'MEMBER_TOO_OLD' } };
+  await page.reload();
+  await press(page, 'Retry', '#outbox');
+  await see(page, '#outbox', 'once all servers are upgraded');
+  await press(page, 'Edit', '#outbox');
+  assert.equal(await page.inputValue('#composer-text'), 'too new');
+  await offline(() => enter(page, '/remind me in 1 hour to upgrade', 'Send'));
+  await page.click('#drafts-button');
+  await see(page, '#drafts-list', '/remind upgrade');
+});

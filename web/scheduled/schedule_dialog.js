@@ -1,0 +1,50 @@
+// The one dialog that asks for a time, and for a text if that is not in the message box.
+import { openDialog } from '../lib/dialog.js';
+import { make } from '../lib/dom.js';
+import { field, form } from '../lib/forms.js';
+import { knownZones, loadZones } from './clock.js';
+import { TimePicker } from './time_picker.js';
+
+const KEPT_MAX = 20;
+
+/** @type {Map<string, string>} the texts of dialogs that were closed, by what they were about */
+const kept = new Map();
+
+/** @type {(key: string, text: string) => HTMLTextAreaElement} */
+export function textBox(key, text) {
+  const box = make('textarea', { id: 'schedule-text', rows: '2', dir: 'auto', 'data-key': key }, kept.get(key) ?? text);
+  box.addEventListener('input', () => {
+    if (kept.set(key, box.value).size > KEPT_MAX) kept.delete([...kept.keys()][0]);
+  });
+  return box;
+}
+
+/**
+ * Resolves to the result of `save`, or to false if the user closes the dialog. It stays open if `save` throws or returns false.
+ * @template Result
+ * @param {import('../raftogram.js').Client} client
+ * @param {{title: string, submit: string, unixMs?: number, label?: string, box?: HTMLTextAreaElement, notes?: HTMLElement[]}} content
+ * @param {(unixMs: number) => Promise<Result | false>} save
+ * @returns {Promise<Result | false>}
+ */
+export async function askTime(client, { title, submit, unixMs, label = '', box, notes = [] }, save) {
+  if (document.getElementById('schedule-dialog')) return false;
+  const picker = new TimePicker(unixMs);
+  /** @type {Promise<Result | false>} */
+  let saving = Promise.resolve(false);
+  const action = async () => {
+    saving = save(picker.read());
+    if (await saving === false) return;
+    kept.delete(box?.dataset.key ?? '');
+    dialog.close();
+  };
+  const fields = form({ id: 'schedule-form', submit, action }, box ? field(label, box) : null, ...notes, ...picker.elements);
+  fields.append(make('div', { class: 'schedule-foot' }, picker.result, ...fields.querySelectorAll('.form-error, [type="submit"]')));
+  const dialog = openDialog('schedule-dialog', title, fields);
+  picker.offer(knownZones());
+  loadZones(client).then((zones) => picker.offer(zones));
+  (box && !window.matchMedia('(pointer: coarse)').matches ? box : picker).focus();
+  box?.setSelectionRange(box.value.length, box.value.length);
+  await new Promise((done) => { dialog.addEventListener('close', done); });
+  return saving.catch(() => false);
+}

@@ -1,0 +1,186 @@
+// The panel that lists scheduled messages and reminders. A cancelled one stays in it, to be brought back.
+import { plainName } from '../files/file_words.js';
+import { confirmed } from '../lib/confirm.js';
+import { WAITING } from '../lib/connection.js';
+import { icon, make, setText } from '../lib/dom.js';
+import { button, describe } from '../lib/forms.js';
+import { held } from '../lib/held_calls.js';
+import { Panel } from '../lib/panel.js';
+import { withCustomEmoji } from '../markup/emoji_element.js';
+import { toTyped } from '../markup/typed.js';
+import { copyBy } from '../messages/message_actions.js';
+import { threadHash } from '../messages/message_rows.js';
+import { excerptOf } from '../messages/message_view.js';
+import { afterChange, flush, follow, signal } from '../store/effects.js';
+import { tab } from '../store/state.js';
+import { nowMs } from './clock.js';
+import { edit, reschedule } from './rescheduling.js';
+import { fullText } from './zoned_time.js';
+
+/** @typedef {import('./scheduled_list.js').Item} Item */
+
+const CANCELLED_MAX = 10;
+const EXCERPT_MAX = 300; // characters
+const COPY_MS = 10000; // for which its files may delay a cancellation
+
+/** @type {Record<string, string>} */
+const FAILURES = {
+  FORBIDDEN: 'It was not sent, because you may no longer write there.',
+  CHANNEL_NOT_FOUND: 'It was not sent, because the conversation is gone or you are no longer in it.',
+  CHANNEL_ARCHIVED: 'It was not sent, because the channel was archived.',
+  CHANNEL_RESTRICTED: 'It was not sent, because only some people may post there.',
+  TARGET_NOT_FOUND: 'It was not sent, because the message that it replies to is gone.',
+  FILE_NOT_FOUND: 'It was not sent, because one of its files was deleted.',
+  BATCH_TOO_LARGE: 'It was not sent, because it mentions too many people.',
+  USER_DISABLED: 'It was not sent, because your account was disabled in the meantime.',
+  TOO_LATE: 'It was not sent, because the server was unavailable for over an hour.',
+  RESTORED: 'It is on hold, because the chat was restored from a backup. It may have been sent before that.',
+};
+
+/** @param {Item} item */
+function noteOf({ failure, isQueued, copies, mayBeSent }) {
+  if (copies) return mayBeSent ? 'It is no longer scheduled, but may have been sent. Check the conversation.' : 'It is cancelled.';
+  if (isQueued) return 'It is set once you are connected.';
+  return failure ? FAILURES[failure] ?? 'It was not sent.' : '';
+}
+
+export class ScheduledPanel {
+  #scheduler;
+  isOpen = signal(false);
+  cancelled = signal(/** @type {Item[]} */ ([]));
+  /** @type {Set<string>} */
+  #busyIds = new Set();
+  /** @type {Map<string, HTMLElement>} by all that a row shows, so that an unchanged one keeps its focus */
+  #rows = new Map();
+  #list = make('ul', { id: 'scheduled-list' });
+  #state = make('p', { class: 'panel-status', role: 'status' });
+  #outcome = make('span', { role: 'status', id: 'scheduled-outcome' });
+  #panel = new Panel({
+    name: 'schedule',
+    id: 'scheduled-panel',
+    kind: 'list',
+    title: ['Scheduled'],
+    content: [make('div', { class: 'panel-body', tabindex: '-1' }, this.#state, this.#list), make('p', { class: 'drafts-note' }, this.#outcome)],
+    onDismiss: () => this.#close(),
+  });
+
+  /** @param {import('./scheduler.js').Scheduler} scheduler */
+  constructor(scheduler) {
+    this.#scheduler = scheduler;
+    follow(() => this.#draw());
+    afterChange(() => tab.isLocked, () => {
+      this.cancelled.value = [];
+      this.#close();
+    });
+  }
+
+  toggle() {
+    if (this.#panel.isOpen && !this.#panel.isAside) this.#close();
+    else this.open();
+  }
+
+  async open() {
+    const { list, parts } = this.#scheduler;
+    this.isOpen.value = true;
+    this.#panel.open();
+    this.#panel.focus();
+    await list.load();
+    parts.channels.learn(list.items.flatMap(({ message }) => message.channelId || []));
+  }
+
+  #close() {
+    this.isOpen.value = false;
+    setText(this.#outcome, '');
+    this.#panel.close();
+  }
+
+  #draw() {
+    const { list, parts: { channels } } = this.#scheduler;
+    /** @type {Item[]} */
+    const all = this.isOpen.value ? [...list.items, ...this.cancelled.value] : [];
+    const items = [...new Map(all.map((item) => [item.id, item])).values()].sort((a, b) => a.unixMs - b.unixMs || a.id.localeCompare(b.id));
+    this.#rows = new Map(items.map((item) => {
+      const name = item.isReminder ? 'Reminder' : channels.nameOf(item.message.channelId);
+      const look = JSON.stringify([item.id, item.message.channelId, name, noteOf(item)]);
+      return [look, this.#rows.get(look) ?? this.#rowOf(item, name)];
+    }));
+    const [rows, hadFocus] = [[...this.#rows.values()], this.#list.contains(document.activeElement)];
+    for (const row of [...this.#list.children]) if (!rows.includes(row)) row.remove();
+    rows.forEach((row, i) => { if (this.#list.children[i] !== row) this.#list.insertBefore(row, this.#list.children[i] ?? null); });
+    if (hadFocus && !this.#list.contains(document.activeElement)) this.#panel.focus();
+    const empty = list.isLoaded && rows.length === 0 ? 'Nothing is scheduled. Choose “Send later” beside Send, or type /remind.' : '';
+    const problem = tab.isConnected ? list.error.value && describe(list.error.value) : WAITING;
+    setText(this.#state, this.isOpen.value ? problem || empty : '');
+  }
+
+  /** @type {(item: Item, name: string) => HTMLElement} */
+  #rowOf(item, name) {
+    const { channels } = this.#scheduler.parts;
+    const { isReminder, failure, copies, text, message: { channelId, inThread, targetSequence } } = item;
+    const signOf = () => (channels.about(channelId)?.isDirect ? icon('people', 'Direct messages') : channels.isPrivate(channelId) ? icon('lock', 'Private') : '#');
+    const hasPlace = !isReminder && failure !== 'CHANNEL_NOT_FOUND';
+    const href = inThread ? threadHash(channelId, Number(targetSequence)) : `#${encodeURIComponent(channelId)}`;
+    const card = make(hasPlace ? 'a' : 'div', { class: 'hit', href: hasPlace ? href : null, draggable: 'false' },
+      make('span', { class: 'hit-place' }, make('span', { class: 'hit-channel' }, isReminder ? icon('clock') : signOf(), make('bdi', {}, name)), ' ', inThread ? 'In a thread' : ''), ' ',
+      make('time', { datetime: new Date(item.unixMs).toISOString() }, fullText(item.unixMs)), ' ',
+      make('span', { class: 'hit-text', dir: 'auto' }, ...withCustomEmoji(excerptOf(text, EXCERPT_MAX))),
+      ...item.files.map((file) => make('span', { class: 'hit-file' }, icon('attach', 'File'), make('bdi', {}, plainName(file.name)))), ' ',
+      noteOf(item) && make('span', { class: 'draft-context' }, noteOf(item)));
+    const copy = button('Copy text', () => copyBy(copy, toTyped(text)), 'text-button');
+    return make('li', { class: copies ? 'is-cancelled' : failure ? 'is-failed' : null, 'data-id': item.id }, card,
+      make('div', { class: 'draft-actions', role: 'group', 'aria-label': `${name}, ${fullText(item.unixMs)}` }, text && noteOf(item) ? copy : null,
+        ...Object.entries(this.#actionsOf(item)).map(([label, action]) => button(label, () => this.#attempt(item, action), 'text-button'))));
+  }
+
+  /** @type {(item: Item) => Record<string, () => Promise<string | false>>} By label. Each resolves to what to tell. */
+  #actionsOf(item) {
+    if (item.isQueued) return {};
+    if (item.copies) return { [item.mayBeSent ? 'Schedule again' : 'Undo']: () => this.#restore(item) };
+    return {
+      'Edit or reschedule': async () => await edit(this.#scheduler, item) && 'The change is saved.',
+      'Send now': async () => await reschedule(this.#scheduler, item, 0) && 'It is on its way.',
+      Cancel: () => this.#cancel(item),
+    };
+  }
+
+  /** @type {(item: Item, action: () => Promise<string | false>) => Promise<void>} */
+  async #attempt({ id }, action) {
+    if (this.#busyIds.has(id)) return;
+    this.#busyIds.add(id);
+    setText(this.#outcome, '');
+    setText(this.#outcome, await action().catch((error) => (error.reason === 'CANCELLED' ? 'Nothing was changed.' : describe(error))) || '');
+    this.#busyIds.delete(id);
+    if (document.activeElement === document.body) this.#panel.focus();
+  }
+
+  /** @type {(item: Item) => Promise<Blob[] | null>} The cluster deletes them with the message. */
+  async #copyFiles({ files, failure, unixMs }) {
+    if (files.length === 0) return [];
+    return held('CancelScheduled', () => {
+      const options = { signal: AbortSignal.timeout(failure ? COPY_MS : Math.max(0, Math.min(COPY_MS, unixMs - nowMs() - COPY_MS))) };
+      return Promise.all(files.map(({ fileId }) => this.#scheduler.parts.client.download(fileId, options))).catch(() => null);
+    });
+  }
+
+  /** @param {Item} item */
+  async #cancel(item) {
+    const { list } = this.#scheduler;
+    const copies = await this.#copyFiles(item);
+    const question = { title: 'Delete the message and its files?', text: 'The files could not be copied in time, so Undo will bring back only the text.', action: 'Delete' };
+    if (!copies && !await confirmed(question)) return false;
+    const cancelled = { ...item, files: copies ? item.files : [], copies: copies ?? [], mayBeSent: !await list.cancel(item) };
+    this.cancelled.value = [...this.cancelled.value, cancelled].slice(-CANCELLED_MAX);
+    list.changed();
+    flush();
+    this.#list.querySelector(`[data-id="${item.id}"] button:last-child`)?.focus();
+    return noteOf(cancelled);
+  }
+
+  /** @param {Item} item */
+  async #restore(item) {
+    const mustAsk = item.mayBeSent || item.failure || item.unixMs <= nowMs();
+    if (!await (mustAsk ? edit(this.#scheduler, item) : reschedule(this.#scheduler, item, item.unixMs))) return false;
+    this.cancelled.value = this.cancelled.value.filter((/** @type {Item} */ other) => other !== item);
+    return 'It is scheduled again.';
+  }
+}

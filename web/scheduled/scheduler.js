@@ -1,0 +1,101 @@
+// The part that loads on demand: "Send later", reminders, "Scheduled" in the sidebar, and the line above the message box.
+import { alertWith } from '../compose/send_alerts.js';
+import { QUEUED, queuedNote } from '../lib/connection.js';
+import { icon, make, part, setText } from '../lib/dom.js';
+import { UNHELD } from '../lib/held_calls.js';
+import { wellFormed } from '../lib/text.js';
+import { withEmoji } from '../markup/emoji.js';
+import { publicRoot } from '../messages/message_links.js';
+import { actions } from '../store/actions.js';
+import { follow } from '../store/effects.js';
+import { session, tab } from '../store/state.js';
+import { outgoing } from '../writing/marks.js';
+import { loadZones, nowMs } from './clock.js';
+import { readReminder } from './remind_words.js';
+import { askTime, textBox } from './schedule_dialog.js';
+import { ScheduledList } from './scheduled_list.js';
+import { ScheduledPanel } from './scheduled_panel.js';
+import { fullText, shortText } from './zoned_time.js';
+
+const NOTE_MS = 8000;
+
+/** @param {import('./scheduled_list.js').Item[]} items of one conversation or thread */
+function hintOf(items) {
+  if (items.some(({ failure }) => failure)) return 'A scheduled message was not sent.';
+  if (items.length === 0) return '';
+  const time = shortText(items[0].unixMs);
+  return items.length === 1 ? `A message is scheduled for ${time}.` : `${items.length} messages are scheduled, the first for ${time}.`;
+}
+
+export class Scheduler {
+  parts;
+  list;
+  #panel;
+  #count = make('span');
+  #button = make('button', { type: 'button', class: 'place-row', id: 'scheduled-button', hidden: '' }, icon('clock'), 'Scheduled', this.#count);
+  #hintText = make('span');
+  #hint = make('button', { type: 'button', class: 'draft-hint', id: 'scheduled-hint', hidden: '' }, icon('clock'), this.#hintText);
+
+  /** @param {import('../app.js').Parts} parts */
+  constructor(parts) {
+    this.parts = parts;
+    this.list = new ScheduledList(parts);
+    this.#panel = new ScheduledPanel(this);
+    part('places').after(this.#button); // their strip has no room for a sixth
+    part('composer').before(make('div', { 'aria-live': 'polite' }, this.#hint));
+    this.#button.addEventListener('click', () => this.#panel.toggle());
+    this.#hint.addEventListener('click', () => this.#panel.open());
+    part('composer-text').addEventListener('replace', () => this.#draw());
+    follow(() => this.#draw());
+  }
+
+  askSendTime() { return askTime(this.parts.client, { title: 'Send later', submit: 'Schedule' }, async (unixMs) => unixMs); }
+
+  /** @param {string} rest what follows /remind. Resolves to what to tell, or to false if the user has cancelled. */
+  async remind(rest) {
+    const { client } = this.parts;
+    const zones = await loadZones(client);
+    const { text, unixMs = 0, isSure } = readReminder(rest, nowMs(), zones);
+    if (isSure) return this.#setReminder(text, unixMs);
+    const box = textBox(`/${rest}`, text);
+    return askTime(client, { title: 'Remind me', submit: 'Set reminder', unixMs, label: 'About', box }, (chosenMs) => this.#setReminder(box.value, chosenMs));
+  }
+
+  /** @param {string} address of a message. The reminder has none of its text, which may be deleted meanwhile. */
+  async remindOf(address) {
+    const box = textBox(address, '');
+    const link = (publicRoot() + address).replaceAll('(', '%28').replaceAll(')', '%29');
+    const outcome = await askTime(this.parts.client, { title: 'Remind me about this message', submit: 'Set reminder', label: 'Note (optional)', box },
+      (unixMs) => this.#setReminder(box.value, unixMs, link));
+    if (!outcome) return;
+    const note = alertWith(outcome);
+    note.classList.add('is-scheduled');
+    if (outcome === QUEUED) queuedNote(note);
+    else setTimeout(() => { if (!note.matches(':hover, :focus-within')) note.remove(); }, NOTE_MS);
+  }
+
+  /** @param {import('../store/actions.js').Action} action */
+  sendReminder({ key, args: { text, unixMs } }) {
+    return this.list.store({ message: { authorId: tab.name, text, clientMessageId: key }, isReminder: true }, unixMs, UNHELD);
+  }
+
+  /** @type {(typed: string, unixMs: number, link?: string) => Promise<string>} */
+  async #setReminder(typed, unixMs, link = '') {
+    const text = wellFormed([outgoing(withEmoji(typed.trim())), link].filter(Boolean).join('\n\n'));
+    if (!text) throw new Error('enter what to remind you of');
+    return await actions.append('remind', { text, unixMs }) ? `You will be reminded on ${fullText(unixMs)}.` : QUEUED;
+  }
+
+  #draw() {
+    const { items } = this.list;
+    const { isOpen, cancelled } = this.#panel;
+    const { channelId, thread } = this.parts.composer.place;
+    this.#button.hidden = !isOpen.value && !session.hasScheduled && items.length + cancelled.value.length === 0;
+    this.#button.setAttribute('aria-expanded', String(isOpen.value));
+    this.#count.className = items.some(({ failure }) => failure) ? 'count is-urgent' : 'scheduled-count';
+    setText(this.#count, String(items.length || ''));
+    const here = items.filter(({ message }) => message.channelId === channelId && (!thread || Number(message.targetSequence) === thread));
+    this.#hint.hidden = here.length === 0;
+    setText(this.#hintText, hintOf(here));
+  }
+}

@@ -1,0 +1,105 @@
+// Presets and a custom time, with the result in words.
+import { make, setText } from '../lib/dom.js';
+import { field } from '../lib/forms.js';
+import { nowMs } from './clock.js';
+import { AHEAD_MAX_MS, MINUTE_MS, deviceZone, fullText, instantsOf, presetsAt, shortText, wallOf } from './zoned_time.js';
+
+const WRONG_CLOCK_MS = 2 * MINUTE_MS;
+const DEFAULT_PRESET = 2;
+
+/** @param {string} zone */
+const nameOf = (zone) => zone.replaceAll('_', ' ');
+
+function choice(label = '') {
+  const [radio, name, time] = [make('input', { type: 'radio', name: 'when' }), make('b', {}, label), make('small')];
+  return { radio, name, time, unixMs: 0, element: make('label', {}, radio, make('span', {}, name, ' ', time)) };
+}
+
+export class TimePicker {
+  #presets = presetsAt(nowMs(), deviceZone()).map(() => choice());
+  #custom = choice('Custom time');
+  #date = make('input', { type: 'date', id: 'schedule-date' });
+  #time = make('input', { type: 'time', id: 'schedule-time' });
+  #fields = make('div', { class: 'schedule-custom' }, field('Date', this.#date), field('Time', this.#time));
+  #zone = make('select', { id: 'schedule-zone' }, make('option', { value: deviceZone() }, `${nameOf(deviceZone())} (this device)`));
+  #zoneField = field('Time zone', this.#zone);
+  #second = make('input', { type: 'checkbox' });
+  #repeat = make('label', { class: 'check' }, this.#second, 'This time occurs twice, as the clocks go back. Use the second.');
+  #note = make('span', { class: 'part-note', 'aria-live': 'polite' });
+  #text = make('b', { role: 'status' });
+  #givenMs;
+  #unixMs = NaN;
+  /** @type {HTMLElement[]} */
+  elements = [
+    make('fieldset', { class: 'choices', 'aria-label': 'When' }, ...[...this.#presets, this.#custom].map(({ element }) => element)),
+    this.#fields, this.#repeat, this.#zoneField,
+  ];
+
+  /** @type {HTMLElement} */
+  result = make('p', { id: 'schedule-result' }, this.#text, ' ', this.#note);
+
+  /** @param {number} [givenMs] is preselected, unless it has passed */
+  constructor(givenMs = 0) {
+    this.#givenMs = givenMs;
+    const isGiven = givenMs > nowMs();
+    (isGiven ? this.#custom : this.#presets[DEFAULT_PRESET]).radio.checked = true;
+    if (isGiven) this.#fill(givenMs);
+    for (const element of this.elements) element.addEventListener('input', () => this.#draw());
+    this.#draw();
+  }
+
+  /** @param {string[]} zones */
+  offer([, saved]) {
+    if (!saved || this.#zone.length > 1) return;
+    this.#zone.append(make('option', { value: saved }, `${nameOf(saved)} (your account)`));
+    this.#draw();
+  }
+
+  focus() { [...this.#presets, this.#custom].find(({ radio }) => radio.checked)?.radio.focus(); }
+
+  /** Returns the time that is shown, or throws why it cannot be used. */
+  read() {
+    const problem = this.#problem;
+    if (!problem) return this.#unixMs;
+    this.#draw();
+    throw new Error(problem);
+  }
+
+  get #problem() {
+    if (Number.isNaN(this.#unixMs)) return 'Enter a date and a time.';
+    if (this.#unixMs <= nowMs()) return 'That time has passed.';
+    return this.#unixMs > nowMs() + AHEAD_MAX_MS ? 'Choose a time within a year.' : '';
+  }
+
+  /** @param {number} unixMs */
+  #fill(unixMs) {
+    const wall = wallOf(unixMs, this.#zone.value);
+    [this.#date.value, this.#time.value] = new Date(wall).toISOString().slice(0, 16).split('T');
+    this.#second.checked = unixMs >= instantsOf(wall, this.#zone.value).instants[1];
+  }
+
+  #draw() {
+    const zone = this.#zone.value;
+    presetsAt(nowMs(), zone).forEach(([label, unixMs], i) => {
+      this.#presets[i].unixMs = unixMs;
+      setText(this.#presets[i].name, label);
+      setText(this.#presets[i].time, shortText(unixMs, zone));
+    });
+    const preset = this.#presets.find(({ radio }) => radio.checked);
+    if (preset) this.#fill(preset.unixMs);
+    const wall = Date.parse(`${this.#date.value}T${this.#time.value.slice(0, 5)}Z`);
+    const { instants, isSkipped } = wall > 0 ? instantsOf(wall, zone) : { instants: [NaN], isSkipped: false };
+    const typedMs = instants[this.#second.checked ? instants.length - 1 : 0];
+    const isUnchanged = typedMs === this.#givenMs - this.#givenMs % MINUTE_MS; // it keeps its seconds
+    this.#unixMs = preset?.unixMs ?? (isUnchanged ? this.#givenMs : typedMs);
+    this.#fields.hidden = Boolean(preset);
+    this.#repeat.hidden = Boolean(preset) || instants.length < 2;
+    this.#zoneField.hidden = this.#zone.length < 2;
+    setText(this.#text, this.#unixMs ? fullText(this.#unixMs, zone) : '');
+    setText(this.#note, [
+      this.#problem || `The time zone is ${nameOf(zone)}.`,
+      isSkipped && 'The clocks skip the time that you entered, so it has moved forward.',
+      Math.abs(nowMs() - Date.now()) > WRONG_CLOCK_MS && `This device’s clock differs from the server’s, which says ${shortText(nowMs(), zone)}.`,
+    ].filter(Boolean).join(' '));
+  }
+}
