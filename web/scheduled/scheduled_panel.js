@@ -108,7 +108,7 @@ export class ScheduledPanel {
     for (const row of [...this.#list.children]) if (!rows.includes(row)) row.remove();
     rows.forEach((row, i) => { if (this.#list.children[i] !== row) this.#list.insertBefore(row, this.#list.children[i] ?? null); });
     if (hadFocus && !this.#list.contains(document.activeElement)) this.#panel.focus();
-    const empty = list.isLoaded && rows.length === 0 ? 'Nothing is scheduled. Choose “Send later” beside Send, or type /remind.' : '';
+    const empty = list.isLoaded && rows.length === 0 ? 'Nothing is scheduled. Choose “Schedule for later” beside Send, or type /remind.' : '';
     const problem = tab.isConnected ? list.error.value && describe(list.error.value) : WAITING;
     setText(this.#state, this.isOpen.value ? problem || empty : '');
   }

@@ -49,7 +49,7 @@ export class Scheduler {
     follow(() => this.#draw());
   }
 
-  askSendTime() { return askTime(this.parts.client, { title: 'Send later', submit: 'Schedule' }, async (unixMs) => unixMs); }
+  askSendTime() { return askTime(this.parts.client, { title: 'Schedule for later', submit: 'Schedule' }, async (unixMs) => unixMs); }
 
   /** @param {string} rest what follows /remind. Resolves to what to tell, or to false if the user has cancelled. */
   async remind(rest) {

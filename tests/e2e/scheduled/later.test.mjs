@@ -22,10 +22,10 @@ test('a reply with a file is scheduled, and another device edits, cancels, resto
   const laptop = await scene.open(scene.ann, '#general', { viewport: LAPTOP });
   const phone = await scene.open(scene.ann, '#general/1/thread', { viewport: PHONE, hasTouch: true, isMobile: true });
   await see(phone, '#thread-panel #composer-text');
-  await enter(phone, '/dm @bob too early', 'Send later');
+  await enter(phone, '/dm @bob too early', 'Schedule for later');
   await see(phone, '#composer-notice', 'cannot be scheduled');
   await phone.setInputFiles('#attach-input', FILE);
-  await enter(phone, '@here they are', 'Send later');
+  await enter(phone, '@here they are', 'Schedule for later');
   await see(phone, '#schedule-result', '9:00');
   await press(phone, 'Schedule');
   await see(phone, '#scheduled-hint', 'A message is scheduled');
@@ -121,14 +121,14 @@ test('nothing is lost or doubled by an outage, a lost response or an old node', 
   await page.reload();
   await offline(async () => {
     await page.setInputFiles('#attach-input', FILE);
-    await enter(page, 'from a tunnel', 'Send later', 'Schedule');
+    await enter(page, 'from a tunnel', 'Schedule for later', 'Schedule');
     await see(page, '#outbox', 'not yet scheduled');
     await enter(page, '/remind me in 1 hour to surface', 'Send');
   });
   await gone(page, '#outbox .message');
   assert.deepEqual((await listed()).map(({ message }) => atob(message.payload)).sort(), ['from a tunnel', 'surface']);
   link.refusal = { code: -32601, message: 'no such method' };
-  await enter(page, 'too new', 'Send later', 'Schedule');
+  await enter(page, 'too new', 'Schedule for later', 'Schedule');
   await see(page, '#outbox', 'once the server is upgraded');
   await enter(page, 'not held up', 'Send');
   await see(page, '#messages', 'not held up');
