@@ -43,6 +43,11 @@ static bool has_sender(const Raftogram__V1__StoredMessage *message)
     return message->sender_case == RAFTOGRAM__V1__STORED_MESSAGE__SENDER_SENDER_ID;
 }
 
+static bool is_reminder(const Raftogram__V1__StoredMessage *message)
+{
+    return has_sender(message) && strcmp(message->sender_id, message->author_id) == 0;
+}
+
 static void begin_tag(struct lines *lines, size_t line_begin, const char *key, const char *value)
 {
     buf_append_byte(lines->out, lines->out->size == line_begin ? '@' : ';');
@@ -122,8 +127,10 @@ static void append_mark(struct buf *out, const struct lines *lines, struct bytes
                         size_t budget)
 {
     static const char cut_end[] = "...] ";
-    if (has_sender(lines->message) ||
-        (lines->editor_id == NULL && irc_text_imitates_mark(payload))) {
+    if (is_reminder(lines->message)) {
+        buf_append_text(out, "[reminder");
+    } else if (has_sender(lines->message) ||
+               (lines->editor_id == NULL && irc_text_imitates_mark(payload))) {
         buf_printf(out, "[sent by %s", IRC_NICK(transcript_writer(lines->message)));
     }
     if (lines->editor_id != NULL) {

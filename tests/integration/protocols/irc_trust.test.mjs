@@ -172,6 +172,12 @@ test('no text passes for a mark or a new line, and no author for another', async
     '<bo> sent by [mail]', '<bo> a\ufffd<boss> b', '<bo%e2%80%8b> end']);
 });
 
+test('a reminder is marked as one', async () => {
+  const client = await open('vic');
+  await until('the reminder', () => call('vic', 'ScheduleMessage', { message: { payload: base64('tea time') }, isReminder: true, sendUnixMs: Date.now() + 500 }));
+  assert.equal(shown(await client.readThrough(/tea time/)).at(-1), '<vic> [reminder] tea time');
+});
+
 test('a mark fits beside the longest names', async () => {
   const [channelId, authorId, editor] = ['c'.repeat(199), 'a'.repeat(200), 'é'.repeat(100)];
   users[editor] = bearer(team.issuer.token(editor, ['boss']));
