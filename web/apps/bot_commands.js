@@ -27,6 +27,8 @@ export class BotCommands {
 
   get isDue() { return this.isOn && performance.now() - this.#loadedMs > FRESH_MS; }
 
+  get isLoading() { return this.#loading !== null; }
+
   load() {
     this.#loading ??= this.#read().finally(() => { this.#loading = null; });
     return this.#loading;

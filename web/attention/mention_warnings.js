@@ -265,7 +265,7 @@ export class BoxWarnings extends MentionWarnings {
         part('composer-text').focus();
       }, 'text-button');
       const excerpt = excerptOf(text, EXCERPT_MAX, /** @type {any} */ ({ userIds: found.flatMap(({ userIds = [] }) => userIds) }));
-      entry.view = make('div', {}, make('header', {}, make('span', {}, `You sent “\u2068${excerpt}\u2069”`), dismiss), ...lines);
+      entry.view = make('div', {}, make('header', {}, make('span', {}, `You wrote “\u2068${excerpt}\u2069”`), dismiss), ...lines);
       this.#show();
     }
   }

@@ -85,7 +85,7 @@ export class CommandRunner {
       this.#running.add(text);
       failure = await held('RunCommand', () => bots.load()).then(() => '', explain);
       this.#running.delete(text);
-    } else if (bots?.isDue && commandIn(text)?.command?.yieldsToApp) {
+    } else if (bots && (bots.isDue || bots.isLoading) && commandIn(text)?.command?.yieldsToApp) {
       this.#running.add(text);
       await promptly(() => bots.load()).catch(() => {});
       this.#running.delete(text);

@@ -193,7 +193,7 @@ export class Composer {
   }
 
   // Takes back an entry of the outbox, with its target if that still exists.
-  rewrite({ kind, text, targetSequence, reason, uploads, files = [] }) {
+  rewrite({ kind, text, targetSequence, reason, uploads, sendUnixMs, files = [] }) {
     const hasTarget = targetSequence > 0 && !['TARGET_NOT_FOUND', 'CLUSTER_CHANGED'].includes(reason);
     const isEdit = kind === 'EDIT' && hasTarget && !this.#drafts.has(targetSequence);
     if (isEdit && this.#drafts.beginEdit({ sequence: targetSequence, text: '', stored: text })) {
@@ -203,6 +203,7 @@ export class Composer {
       if (kind || targetSequence !== this.#drafts.thread) this.#returnToChannel();
       if (!kind && hasTarget && !this.#drafts.replyTo) this.reply({ sequence: targetSequence });
       this.insert(toTyped(text));
+      if (sendUnixMs) this.#drafts.sendUnixMs = sendUnixMs;
     }
     for (const upload of this.#files.of({ uploads })) upload.update({ ...this.place, clusterId: this.#memory.clusterId });
     this.#status.notify(files.length > 0 ? `Attach again: ${files.map(({ name }) => name).join(', ')}` : '');
@@ -252,7 +253,7 @@ export class Composer {
     this.#changed();
   }
 
-  // askTime() resolves to when it is to be sent, or to false.
+  // askTime(suggestedMs) resolves to when it is to be sent, or to false.
   submit(askTime) {
     if (this.#button.disabled || !this.#drafts) return;
     const draft = this.#drafts.text;
@@ -270,9 +271,11 @@ export class Composer {
       hasFiles: this.#files.at(place).length > 0,
       isStillOpen: () => this.#isAt(place),
       isLater: Boolean(askTime),
-      post: async (text) => {
-        const sendUnixMs = askTime && this.#uploads.check() && await askTime();
-        if (sendUnixMs !== false) this.#post(place, draft, outgoing(text), sendUnixMs);
+      post: (text) => {
+        const post = () => this.#post(place, draft, outgoing(text));
+        if (askTime) this.#postLater({ ...place }, draft, outgoing(text), askTime);
+        else if (!this.#isAt(place) || !this.#drafts.sendUnixMs) post();
+        else this.#status.ask('This message was meant for later.', ['Choose a time', () => byId('later-button').click()], ['Send now', post]);
       },
       clear: () => this.#clear(place, draft),
       ask: (...notice) => this.#status.ask(...notice),
@@ -301,6 +304,15 @@ export class Composer {
     if (written !== original.trimEnd() && !this.#onEdit({ channelId: this.#channelId, text: this.#message().text, targetSequence: sequence, original })) return;
     this.#drafts.dropEdit(sequence);
     this.#render();
+  }
+
+  async #postLater(place, draft, text, askTime) {
+    if (!this.#uploads.check()) return;
+    this.#entered.add(place);
+    const sendUnixMs = await askTime(this.#drafts?.sendUnixMs).finally(() => this.#entered.delete(place));
+    if (!sendUnixMs) return;
+    if (this.#isAt(place) && this.#drafts.text === draft) this.#post(place, draft, text, sendUnixMs);
+    else this.tell(place, 'Your message was not scheduled, because its text or conversation changed in the meantime.');
   }
 
   #post(place, draft, text, sendUnixMs) {

@@ -10,6 +10,7 @@
  * @property {Edit[]} edits
  * @property {number} editing the sequence of the edit that is in the box, or 0
  * @property {[sequence: number, text: string][]} threads
+ * @property {Record<number, number>} [sendTimes] by thread, of the drafts that came back from a failed scheduling
  */
 /** @typedef {{thread: number, text: string, edit?: Edit, replyTo?: Target | null}} Entry one draft; `thread` is 0 outside threads */
 /** @typedef {Pick<typeof import('../lib/memory.js').memory, 'clusterId' | 'draftIn' | 'setDraftIn' | 'workIn' | 'setWorkIn'>} Memory */
@@ -119,6 +120,14 @@ export class Drafts {
     this.#thread = sequence;
   }
 
+  /** When the draft in the box was meant to be sent, or 0. */
+  get sendUnixMs() { return this.#work.sendTimes?.[this.#thread] ?? 0; }
+
+  set sendUnixMs(unixMs) {
+    this.#work.sendTimes = { ...this.#work.sendTimes, [this.#thread]: unixMs };
+    this.#keep();
+  }
+
   /** @returns {string} what is in the box */
   get text() { return this.edit?.text ?? this.textIn(this.#thread); }
 
@@ -131,6 +140,7 @@ export class Drafts {
 
   /** @type {(thread: number, text: string) => void} */
   #write(thread, text) {
+    if (text === '') delete this.#work.sendTimes?.[thread];
     if (thread) {
       const threads = this.#work.threads.filter(([sequence]) => sequence !== thread);
       if (text !== '') threads.push([thread, text]);
@@ -148,11 +158,9 @@ export class Drafts {
    * @param {{withTarget?: boolean}} [options] whether the message that it replies to goes too
    */
   clear(thread, text, { withTarget = false } = {}) {
-    if (thread) {
-      this.#work.threads = this.#work.threads.filter(([sequence, draft]) => sequence !== thread || draft !== text);
-    } else if (this.#draft === text) {
-      this.#write(0, '');
-      if (withTarget) this.#work.replyTo = null;
+    if (this.textIn(thread) === text) {
+      this.#write(thread, '');
+      if (withTarget && !thread) this.#work.replyTo = null;
     }
     this.#keep();
   }

@@ -23,12 +23,13 @@ const isWhole = (entry) => TEXTS.every((field) => typeof entry?.[field] === 'str
 
 // A row with a kind, files or a thread has its text in `change`. A tab of an earlier version then ignores it, and does
 // not send it as a reply, or without its files. `caption` hides a row from 0.2.0 in the same way, also a text
-// that it would send ahead of the files before it, or ahead of its time.
+// that it would send ahead of the files before it. `later` hides one from every tab that would ignore its time.
 function toRow({ text, ...rest }) {
-  if (rest.uploads || rest.followsFiles || rest.undoes || rest.sendUnixMs) return { ...rest, caption: text };
+  if (rest.sendUnixMs) return { ...rest, later: text };
+  if (rest.uploads || rest.followsFiles || rest.undoes) return { ...rest, caption: text };
   return rest.kind || rest.files || rest.inThread ? { ...rest, change: text } : { ...rest, text };
 }
-const fromRow = ({ change, caption, ...rest } = {}) => ({ text: caption ?? change, ...rest });
+const fromRow = ({ change, caption, later, ...rest } = {}) => ({ text: later ?? caption ?? change, ...rest });
 
 function parse(text) {
   try {

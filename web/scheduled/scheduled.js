@@ -35,7 +35,7 @@ export function startScheduled(all) {
     session.clockOffsetMs = Number(unixMs) - Date.now();
     tab.timeOriginMs = Number(unixMs) - performance.now();
   });
-  part('later-button').addEventListener('click', () => composer.submit(() => withScheduler((loaded) => loaded.askSendTime())));
+  part('later-button').addEventListener('click', () => composer.submit((/** @type {number} */ unixMs) => withScheduler((loaded) => loaded.askSendTime(unixMs))));
   follow(() => {
     part('later-button').hidden = !attention.isOn;
     if (!tab.isLocked && (session.hasScheduled || actions.all('remind').length > 0)) withScheduler(() => {}, true);

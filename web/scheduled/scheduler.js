@@ -49,7 +49,8 @@ export class Scheduler {
     follow(() => this.#draw());
   }
 
-  askSendTime() { return askTime(this.parts.client, { title: 'Schedule for later', submit: 'Schedule' }, async (unixMs) => unixMs); }
+  /** @param {number} [unixMs] is suggested */
+  askSendTime(unixMs) { return askTime(this.parts.client, { title: 'Schedule for later', submit: 'Schedule', unixMs }, async (chosenMs) => chosenMs); }
 
   /** @param {string} rest what follows /remind. Resolves to what to tell, or to false if the user has cancelled. */
   async remind(rest) {

@@ -1,5 +1,5 @@
 // Moves the cluster's marks past the opened inbox items that nothing unread precedes. Mail and push know only the marks.
-import { authorOf, hasRow, isPlain } from '../lib/story.js';
+import { hasRow, isKnownTo, isPlain } from '../lib/story.js';
 import { History } from '../messages/history.js';
 import { overrides } from '../store/overrides.js';
 import { session } from '../store/state.js';
@@ -24,7 +24,7 @@ function endOfRun(unread, opened) {
 /** @type {(parts: Parts, channelId: string, read: number) => Promise<number[]>} */
 async function unreadMessages({ client, person }, channelId, read) {
   const { messages } = await new History(client, channelId).after(read, ROWS);
-  return messages.filter((message) => isPlain(message) && hasRow(message) && !message.isImported && !message.isDeleted && authorOf(message) !== person.name)
+  return messages.filter((message) => isPlain(message) && hasRow(message) && !message.isImported && !message.isDeleted && !isKnownTo(message, person.name))
     .map(({ sequence }) => Number(sequence));
 }
 

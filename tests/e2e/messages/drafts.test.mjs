@@ -97,3 +97,13 @@ test('the usual short codes are known, and replaced outside code and addresses',
   assert.deepEqual(['yes :ta', '10:30', ':-D', '`a :ta', 'http://ab'].map((text) => begunShortCode(text)?.text), ['ta', undefined, undefined, undefined, undefined]);
   assert.deepEqual(['tada', ':+1:', 'flag germ', 'cote d'].map((query) => catalog.search(query)[0].text), ['🎉', '👍', '🇩🇪', '🇨🇮']);
 });
+
+test('a draft keeps the time that it was meant for until it is sent', () => {
+  for (const thread of [0, 7]) {
+    const drafts = Object.assign(new Drafts(fakeMemory(), 'general'), { thread, text: 'later', sendUnixMs: 5 }).reloaded();
+    drafts.text = 'much later';
+    assert.equal(drafts.sendUnixMs, 5);
+    drafts.clear(thread, 'much later');
+    assert.equal(drafts.sendUnixMs, 0);
+  }
+});

@@ -138,6 +138,8 @@ test('nothing is lost or doubled by an outage, a lost response or an old node', 
   await see(page, '#outbox', 'once all servers are upgraded');
   await press(page, 'Edit', '#outbox');
   assert.equal(await page.inputValue('#composer-text'), 'too new');
+  await press(page, 'Send');
+  await see(page, '#composer-notice', 'meant for later');
   await offline(() => enter(page, '/remind me in 1 hour to upgrade', 'Send'));
   await page.click('#drafts-button');
   await see(page, '#drafts-list', '/remind upgrade');
