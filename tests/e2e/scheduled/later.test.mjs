@@ -38,6 +38,8 @@ test('a reply with a file is scheduled, and another device edits, cancels, resto
   await see(laptop, '#scheduled-list', '<b>');
   await press(laptop, 'Cancel', '#scheduled-list');
   await gone(phone, '#scheduled-hint');
+  await laptop.getByRole('button', { name: 'Undo' }).dispatchEvent('click', { detail: 2 });
+  assert.equal(await laptop.textContent('#scheduled-outcome'), 'It is cancelled.');
   await press(laptop, 'Undo');
   await see(laptop, '#scheduled-outcome', 'scheduled again');
   assert.deepEqual((await listed()).map(({ sendUnixMs }) => sendUnixMs), [first.sendUnixMs]);
