@@ -30,14 +30,16 @@ test('two tabs outlive their first token without a reload, though a response is 
   await context.routeWebSocket(/\/ws$/, (socket) => {
     const server = socket.connectToServer();
     const renewals = new Set();
+    let isCut = false;
     socket.onMessage((frame) => {
       for (const { id, method } of [JSON.parse(frame)].flat()) if (method === 'RenewSession') renewals.add(id);
-      server.send(frame);
+      if (!isCut) server.send(frame);
     });
     server.onMessage((frame) => {
       const renewed = !lostToken && [JSON.parse(textOfFrame(frame))].flat().find(({ id }) => renewals.has(id));
       if (!renewed) return socket.send(frame);
       lostToken = renewed.result.token;
+      isCut = true;
       return socket.close();
     });
   });
