@@ -7,6 +7,7 @@
 #include "base/hex.h"
 #include "base/text_file.h"
 #include "chat/files/file.h"
+#include "chat/scheduled/reminder.h"
 #include "dispatch/handler.h"
 #include "json/json.h"
 
@@ -86,7 +87,7 @@ static void append_slack(const struct message *message, struct buf *out)
     buf_append_text(out, ",\"username\":");
     buf_reset(&text);
     buf_append(&text, message_author_id(message).data, message->author_size);
-    if (message->sender_size > 0) {
+    if (message->sender_size > 0 && !message_is_reminder(message)) {
         buf_printf(&text, " (sent by %.*s)", (int)message->sender_size,
                    (const char *)message_sender_id(message).data);
     }

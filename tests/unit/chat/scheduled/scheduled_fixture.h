@@ -2,6 +2,7 @@
 #ifndef RAFTOGRAM_TESTS_SCHEDULED_FIXTURE_H
 #define RAFTOGRAM_TESTS_SCHEDULED_FIXTURE_H
 
+#include "base/check.h"
 #include "chat/scheduled/scheduled.h"
 #include "unit/chat/apps/interaction_fixture.h"
 
@@ -32,6 +33,7 @@ static inline struct command sending(uint64_t first, uint64_t last, uint64_t now
     struct buf list = {0};
     uint8_t subject[ACCOUNT_KEY_BYTES];
     account_subject_key(bytes_of_text("bot"), subject);
+    CHECK(first <= last);
     for (uint64_t id = first; id <= last; id++) {
         due_list_add(&list, &(struct due_item){{subject, sizeof(subject)}, id, .as_of = last});
     }
