@@ -13,6 +13,7 @@
 #include "chat/attention/upkeep.h"
 #include "chat/channels/claims.h"
 #include "chat/cluster/finalize.h"
+#include "chat/emoji/emoji.h"
 #include "chat/files/file_queries.h"
 #include "chat/groups/group.h"
 #include "chat/guests/guest.h"
@@ -381,6 +382,28 @@ static inline void samples_schedule(struct chat *chat, int64_t now_ms)
     buf_finish(&value);
 }
 
+/* An image with an alias, and a deleted name. */
+static inline void samples_add_emoji(struct chat *chat, int64_t now_ms)
+{
+    const struct bytes actor = bytes_of_text("careful");
+    const struct bytes parrot = bytes_of_text("partyparrot");
+    const struct emoji_change changes[] = {
+        {EMOJI_ADD_IMAGE, actor, .name = parrot, .content = bytes_of_text("GIF89a")},
+        {EMOJI_ADD_ALIAS, actor, .name = bytes_of_text("polly"), .content = parrot},
+        {EMOJI_ADD_ALIAS, actor, .name = bytes_of_text("gone"), .content = parrot},
+        {EMOJI_DELETE, actor, .name = bytes_of_text("gone")},
+    };
+    for (size_t i = 0; i < RECORD_COUNT(changes); i++) {
+        struct buf value = {0};
+        struct buf entry = {0};
+        emoji_change_encode(&changes[i], &value);
+        command_encode(&(struct command){.kind = COMMAND_EMOJI, .value = buf_bytes(&value)},
+                       &entry);
+        samples_take(chat, &entry, now_ms);
+        buf_finish(&value);
+    }
+}
+
 /* A claim link for the account of samples_make_guest(). Format 12 then indexes both. */
 static inline void samples_index_addresses(struct chat *chat, int64_t now_ms)
 {
@@ -436,6 +459,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_move_channel(samples->chat, samples->now_ms);
     samples_index_addresses(samples->chat, samples->now_ms);
     samples_schedule(samples->chat, samples->now_ms);
+    samples_add_emoji(samples->chat, samples->now_ms);
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
 }
 
