@@ -33,7 +33,7 @@ import { QUEUED } from '../lib/connection.js';
  * @property {string} [botId] of a bot's command, whose `takes` is only a hint
  * @property {boolean} [mayBeBare] `takes` is optional
  * @property {boolean} [needsLogin]
- * @property {boolean} [yieldsToApp] an app may have taken its name before that was reserved
+ * @property {boolean} [yieldsToApp] its name is not reserved, so an app may have it
  * @property {boolean} [isNotForGuests]
  * @property {boolean} [isOfChannel] in a thread, it could be taken for a command about the thread
  * @property {(rest: string) => string} [write] returns the message to send

@@ -4,7 +4,6 @@
 #include "chat/accounts/account_queries.h"
 #include "chat/apps/app.h"
 #include "chat/records/record_queries.h"
-#include "chat/scheduled/scheduled_queries.h"
 #include "services/accounts/accounts.h"
 #include "services/apps/apps.h"
 #include "services/guests/guests.h"
@@ -74,24 +73,10 @@ static void refuse_taken(struct work *work, const char *name, const char *holder
     dispatch_finish_work(work, NULL);
 }
 
-/* The name was free before format 12, and an app that has it keeps it. */
-static bool is_remind_reserved(struct chat *chat)
-{
-    struct buf holder = {0};
-    const int rc = chat_find_command(chat, bytes_of_text("remind"), &holder);
-    buf_finish(&holder);
-    return rc == ERR_NOT_FOUND && chat_may_have_scheduled(chat);
-}
-
 static void set_start(struct work *work)
 {
     const Raftogram__V1__SetCommandsRequest *request = (const void *)work->call->request;
     for (size_t i = 0; i < request->n_commands; i++) {
-        if (strcmp(request->commands[i]->name, "remind") == 0 &&
-            is_remind_reserved(work->dispatch->chat)) {
-            refuse_taken(work, "remind", "the web UI");
-            return;
-        }
         for (size_t r = 0; r < sizeof(reserved_names) / sizeof(reserved_names[0]); r++) {
             if (strcmp(request->commands[i]->name, reserved_names[r]) == 0) {
                 refuse_taken(work, reserved_names[r], "the web UI");

@@ -69,9 +69,10 @@ test('names and texts have their limits', async () => {
   assert.equal((await namesOf('full')).length, 50);
 });
 
-test('the reserved names are exactly the commands of the web UI', async () => {
+test('the reserved names are exactly the commands of the web UI that do not yield to an app', async () => {
   const between = (file, pattern) => pattern.exec(readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8'))[1];
-  const own = [...between('web/compose/commands.js', /export const COMMANDS = \[(.*?)\n\];/s).matchAll(/\bname: '([^']+)'/g)].map(([, name]) => name);
+  const rows = between('web/compose/commands.js', /export const COMMANDS = \[(.*?)\n\];/s).split(/\bname: '/).slice(1);
+  const own = rows.filter((row) => !row.includes('yieldsToApp: true')).map((row) => row.split("'")[0]);
   assert.deepEqual(between('node/services/apps/handlers_commands.c', /reserved_names\[\] = \{(.*?)\};/s).match(/[\w-]+/g), own.sort());
   await addBot('copy');
   for (const name of own) assert.equal(await outcomeOf(set('root', 'copy', [name])), TAKEN, name);

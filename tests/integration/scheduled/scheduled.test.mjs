@@ -164,10 +164,10 @@ test('a reminder is unread, is pushed and reopens its channel; a note to oneself
   assert.equal(await joined(), 1);
 });
 
-test('a bot schedules buttons and private answers, but cannot take /remind', async () => {
+test('a bot schedules buttons and private answers, and can still take /remind', async () => {
   await boss.call('CreateBot', { userId: 'bot', roles: ['boss'] });
   const bot = world.as(bearer((await boss.call('CreateToken', { userId: 'bot', name: 't' })).token));
-  await refuses(boss.call('SetCommands', { botId: 'bot', commands: [{ name: 'remind' }] }), 'ALREADY_EXISTS COMMAND_TAKEN');
+  await boss.call('SetCommands', { botId: 'bot', commands: [{ name: 'remind' }] });
   const { channelId } = (await bot.call('OpenDirect', { userIds: ['root'] })).channel;
   const scheduled = await bot.schedule(channelId, 'x', { aboutChannelId: 'a', buttons: [{ actionId: 'go', label: 'Go' }] });
   assert.deepEqual(await bot.list(), [scheduled]);
