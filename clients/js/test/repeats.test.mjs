@@ -32,6 +32,7 @@ test('the server proposes a command again only for these writes', () => {
   // A node repeats its own command, with the random id or token that it has drawn. A client's repeat would draw another.
   const ONLY_BY_A_NODE = ['CreateIncomingHook', 'CreateOutgoingHook', 'CreatePrivateChannel', 'EraseUser', 'MakeChannelPrivate', 'Register',
     'RenewSession', 'StopMail'];
+  const NOT_BY_LIBRARIES = ['ScheduleMessage']; // its id makes a repeat safe, but they do not look into `message`
   const ONLY_BY_A_CLIENT = ['FinalizeUpgrade']; // it is not forwarded, so a node that stops leading cannot repeat it
   const METHODS = {
     'handlers_erasure.c erase_prepare': ['EraseUser'],
@@ -47,7 +48,7 @@ test('the server proposes a command again only for these writes', () => {
     'handlers_joins.c settings_prepare': ['SetChannelSettings'],
     'handlers_make_private.c submit': ['MakeChannelPrivate'],
     'handlers_threads.c follow_prepare': ['FollowThread'],
-    'handlers_messenger.c send_message_prepare': ['SendMessage'],
+    'handlers_messenger.c messages_prepare_send': ['SendMessage', 'ScheduleMessage'],
     'handlers_messenger.c send_messages_prepare': ['SendMessages'],
     'handlers_notifications.c stop_prepare': ['StopMail'],
     'handlers_passwords.c take_session': ['Login', 'Register', 'RenewSession'],
@@ -62,7 +63,7 @@ test('the server proposes a command again only for these writes', () => {
       const place = `${path.split('/').at(-1)} ${captures(body, /^\w[\w ]* \**(\w+)\([^;{]*\)\n\{/gm)}`;
       return METHODS[place] ?? [place];
     }));
-  const expected = [...IDEMPOTENT, ...ONLY_BY_A_NODE, ...Object.keys(CONDITIONAL).filter((name) => name !== 'CreateChannel')];
+  const expected = [...IDEMPOTENT, ...ONLY_BY_A_NODE, ...NOT_BY_LIBRARIES, ...Object.keys(CONDITIONAL).filter((name) => name !== 'CreateChannel')];
   assert.deepEqual([...new Set(repeated)].sort(), expected.filter((name) => !ONLY_BY_A_CLIENT.includes(name)).sort());
 });
 
