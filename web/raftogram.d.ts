@@ -59,6 +59,14 @@ export interface StoredMessage {
   interaction?: Interaction;
   /** Of a bot's private answer: the channel in which to show it. */
   aboutChannelId?: string;
+  /** Of a private answer about a thread: its root. */
+  aboutThreadSequence?: string;
+  /** Of a bot's MESSAGE or EDIT: JSON with Slack's `blocks`, `attachments`, `text` and `metadata`. */
+  layout?: string;
+  /** Of a MESSAGE whose text grows until its first EDIT. */
+  isStreaming?: boolean;
+  /** Of the EDIT that ends a streamed answer. */
+  isStreamEnd?: boolean;
 }
 
 export interface Button {
@@ -77,6 +85,12 @@ export interface Interaction {
   value: string;
   channelId: string;
   sequence: string;
+  /** The root of the thread in which a command was typed. */
+  threadSequence?: string;
+  /** Absent for a command and for a press of a plain button. */
+  type?: string;
+  /** With `type`: a JSON object. */
+  details?: string;
 }
 
 export interface StoredFile {
@@ -628,56 +642,6 @@ export interface Methods {
   BeginTotp: [{ password?: string }, { secret: string; uri: string }];
   ConfirmTotp: [{ code?: string }, { recoveryCodes: Array<string> }];
   RemoveTotp: [{ password?: string; code?: string; userId?: string }, Empty];
-  Status: [Empty, { nodeId: string; role: string; leaderId: string; term: string; commitIndex: string;
-    appliedIndex: string; firstIndex: string; lastIndex: string; snapshotIndex: string; clusterId: string;
-    version: string; uptimeSeconds: string; hasQuorum: boolean; members: Array<{ nodeId: string; raftAddr: string;
-    grpcAddr: string; httpAddr: string; state: string; matchIndex: string; lastContactMs: string; role: string;
-    progress: number; isReplica: boolean }>; acme: { names: Array<string>; expiresUnixMs: string;
-    nextOrderUnixMs: string; failures: number; error: string }; isReplica: boolean; isBucketUnowned: boolean;
-    missingObjectCount?: string; commit: string; upgrade: { supportedFormat: number; usedFormat: number;
-    requiredFormat: number; rollbackRelease: string; members: Array<{ nodeId: string; supportedFormat: number;
-    release: string }>; isLimited: boolean }; backups: { destination: string; lastSuccessUnixMs: string;
-    lastBackupId: string; everyMs: string; isRunning: boolean; error: string; isOnDataDisk: boolean; isUnowned: boolean;
-    series: string; isEncrypted: boolean; verifyEveryMs: string; lastVerifiedUnixMs: string; damagedCount: number;
-    histories: Array<{ backupId: string; unixMs: string; host: string }> }; configDifferences: Array<{ key: string;
-    groups: Array<{ nodeIds: Array<string> }> }> }];
-  TransferLeadership: [{ targetNodeId?: string }, { leaderId: string; term: string }];
-  Compact: [Empty, { damagedFolders: Array<string>; deletedObjectCount?: string }];
-  ListKeys: [{ afterKey?: string; limit?: number; prefix?: string }, { keys: Array<string>; hasMore: boolean }];
-  TakeBackup: [{ takeOwnership?: boolean }, { backupId: string; unixMs: string; isUnchanged: boolean;
-    storedBytes: string }];
-  Verify: [Empty, { index: string; isConsistent: boolean; members: Array<{ nodeId: string; index: string;
-    stateHash: string; lastScrubUnixMs: string; error: string }> }];
-  MoveFiles: [{ to?: string; pageToken?: string }, { fileCount: string; bytes: string; damagedFileIds: Array<string>;
-    nextPageToken: string }];
-  OwnFiles: [Empty, { bucket: string; check: { fileCount: string; bytes: string; damagedFiles: Array<{ fileId: string;
-    path: string; isMissing: boolean }>; nextPageToken: string } }];
-  VerifyFiles: [{ pageToken?: string; isQuick?: boolean }, { fileCount: string; bytes: string;
-    damagedFiles: Array<{ fileId: string; path: string; isMissing: boolean }>; nextPageToken: string }];
-  FinalizeUpgrade: [Empty, { usedFormat: number }];
-  AddMember: [{ nodeId?: string; raftAddr?: string; grpcAddr?: string; httpAddr?: string },
-    { members: Array<{ nodeId: string; raftAddr: string; grpcAddr: string; httpAddr: string; state: string;
-    matchIndex: string; lastContactMs: string; role: string; progress: number; isReplica: boolean }> }];
-  RemoveMember: [{ nodeId?: string }, { members: Array<{ nodeId: string; raftAddr: string; grpcAddr: string;
-    httpAddr: string; state: string; matchIndex: string; lastContactMs: string; role: string; progress: number;
-    isReplica: boolean }> }];
-  ReplaceMember: [{ oldNodeId?: string; new?: { nodeId?: string; raftAddr?: string; grpcAddr?: string;
-    httpAddr?: string } }, { members: Array<{ nodeId: string; raftAddr: string; grpcAddr: string; httpAddr: string;
-    state: string; matchIndex: string; lastContactMs: string; role: string; progress: number; isReplica: boolean }> }];
-  UpdateMember: [{ nodeId?: string; raftAddr?: string; grpcAddr?: string; httpAddr?: string },
-    { members: Array<{ nodeId: string; raftAddr: string; grpcAddr: string; httpAddr: string; state: string;
-    matchIndex: string; lastContactMs: string; role: string; progress: number; isReplica: boolean }> }];
-  AddReplica: [{ nodeId?: string; raftAddr?: string; grpcAddr?: string; httpAddr?: string },
-    { members: Array<{ nodeId: string; raftAddr: string; grpcAddr: string; httpAddr: string; state: string;
-    matchIndex: string; lastContactMs: string; role: string; progress: number; isReplica: boolean }> }];
-  PromoteMember: [{ nodeId?: string }, { members: Array<{ nodeId: string; raftAddr: string; grpcAddr: string;
-    httpAddr: string; state: string; matchIndex: string; lastContactMs: string; role: string; progress: number;
-    isReplica: boolean }> }];
-  DemoteMember: [{ nodeId?: string }, { members: Array<{ nodeId: string; raftAddr: string; grpcAddr: string;
-    httpAddr: string; state: string; matchIndex: string; lastContactMs: string; role: string; progress: number;
-    isReplica: boolean }> }];
-  Discover: [Empty, { nodeId: string; leaderId: string; clusterId: string; hasQuorum: boolean;
-    nodes: Array<{ nodeId: string; grpcAddr: string; httpAddr: string; isReplica: boolean }>; subject: string }];
   CreateChannel: [{ channelId?: string; name?: string; retention?: { maxMessages?: string | number;
     maxBytes?: string | number; maxAgeMs?: string | number; dedupeWindowMs?: string | number;
     expireNewest?: boolean } }, { channelId: string; name: string; created: boolean }];
@@ -686,15 +650,16 @@ export interface Methods {
     fileIds?: ReadonlyArray<string>; mentioned?: { userIds?: ReadonlyArray<string>; isEveryone?: boolean;
     isHere?: boolean; groupIds?: ReadonlyArray<string> }; inThread?: boolean; alsoInChannel?: boolean;
     buttons?: ReadonlyArray<{ actionId?: string; label?: string; value?: string;
-    style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; text?: string }, { sequence: string;
-    deduplicated: boolean }];
+    style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; layout?: string; isStreaming?: boolean;
+    aboutThreadSequence?: string | number; text?: string }, { sequence: string; deduplicated: boolean }];
   SendMessages: [{ messages?: ReadonlyArray<{ channelId?: string; authorId?: string; payload?: string;
     clientMessageId?: string; kind?: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
     targetSequence?: string | number; fileIds?: ReadonlyArray<string>; mentioned?: { userIds?: ReadonlyArray<string>;
     isEveryone?: boolean; isHere?: boolean; groupIds?: ReadonlyArray<string> }; inThread?: boolean;
     alsoInChannel?: boolean; buttons?: ReadonlyArray<{ actionId?: string; label?: string; value?: string;
-    style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; text?: string }> },
-    { results: Array<{ sequence: string; deduplicated: boolean }> }];
+    style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; layout?: string; isStreaming?: boolean;
+    aboutThreadSequence?: string | number; text?: string }> }, { results: Array<{ sequence: string;
+    deduplicated: boolean }> }];
   ReadHistory: [{ channelId?: string; afterSequence?: string | number; limit?: number; beforeSequence?: string | number;
     fromTimeUnixMs?: string | number; skipThreads?: boolean; encoding?: string }, { messages: Array<StoredMessage>;
     hasMore: boolean; scannedSequence?: string }];
@@ -773,8 +738,8 @@ export interface Methods {
     botId?: string }> }, Empty];
   ListCommands: [{ withApps?: boolean }, { commands: Array<{ name: string; hint: string; description: string;
     botId: string }>; apps?: { botIds: Array<string> } }];
-  RunCommand: [{ channelId?: string; name?: string; text?: string; clientMessageId?: string }, { channelId: string;
-    sequence: string }];
+  RunCommand: [{ channelId?: string; name?: string; text?: string; clientMessageId?: string;
+    threadSequence?: string | number }, { channelId: string; sequence: string }];
   PressButton: [{ channelId?: string; sequence?: string | number; actionId?: string; clientMessageId?: string },
     { channelId: string; sequence: string }];
   GetInteraction: [{ channelId?: string; sequence?: string | number }, { isAcknowledged: boolean }];
@@ -783,13 +748,14 @@ export interface Methods {
     fileIds?: ReadonlyArray<string>; mentioned?: { userIds?: ReadonlyArray<string>; isEveryone?: boolean;
     isHere?: boolean; groupIds?: ReadonlyArray<string> }; inThread?: boolean; alsoInChannel?: boolean;
     buttons?: ReadonlyArray<{ actionId?: string; label?: string; value?: string;
-    style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; text?: string }; sendUnixMs?: string | number;
-    isReminder?: boolean; replacesScheduledId?: string }, { scheduled: { scheduledId: string;
-    message: { channelId: string; authorId: string; payload: string; clientMessageId: string;
-    kind: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT'; targetSequence: string;
-    fileIds: Array<string>; mentioned: { userIds: Array<string>; isEveryone: boolean; isHere: boolean;
-    groupIds: Array<string> }; inThread: boolean; alsoInChannel: boolean; buttons: Array<{ actionId: string;
-    label: string; value: string; style: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId: string; text?: string };
+    style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; layout?: string; isStreaming?: boolean;
+    aboutThreadSequence?: string | number; text?: string }; sendUnixMs?: string | number; isReminder?: boolean;
+    replacesScheduledId?: string }, { scheduled: { scheduledId: string; message: { channelId: string; authorId: string;
+    payload: string; clientMessageId: string; kind: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
+    targetSequence: string; fileIds: Array<string>; mentioned: { userIds: Array<string>; isEveryone: boolean;
+    isHere: boolean; groupIds: Array<string> }; inThread: boolean; alsoInChannel: boolean;
+    buttons: Array<{ actionId: string; label: string; value: string; style: 'PLAIN' | 'PRIMARY' | 'DANGER' }>;
+    aboutChannelId: string; layout: string; isStreaming: boolean; aboutThreadSequence: string; text?: string };
     sendUnixMs: string; isReminder: boolean; failure: string } }];
   ListScheduled: [{ afterScheduledId?: string; limit?: number; withFiles?: boolean },
     { scheduled: Array<{ scheduledId: string; message: { channelId: string; authorId: string; payload: string;
@@ -797,8 +763,8 @@ export interface Methods {
     targetSequence: string; fileIds: Array<string>; mentioned: { userIds: Array<string>; isEveryone: boolean;
     isHere: boolean; groupIds: Array<string> }; inThread: boolean; alsoInChannel: boolean;
     buttons: Array<{ actionId: string; label: string; value: string; style: 'PLAIN' | 'PRIMARY' | 'DANGER' }>;
-    aboutChannelId: string; text?: string }; sendUnixMs: string; isReminder: boolean; failure: string }>;
-    hasMore: boolean; files: Array<StoredFile> }];
+    aboutChannelId: string; layout: string; isStreaming: boolean; aboutThreadSequence: string; text?: string };
+    sendUnixMs: string; isReminder: boolean; failure: string }>; hasMore: boolean; files: Array<StoredFile> }];
   CancelScheduled: [{ scheduledId?: string }, Empty];
   SetEmoji: [{ name?: string; image?: string; aliasOf?: string }, { emoji: { name: string; url: string; aliasOf: string;
     creatorId: string } }];
@@ -806,6 +772,87 @@ export interface Methods {
   ListEmoji: [{ afterName?: string; limit?: number; names?: ReadonlyArray<string>; query?: string },
     { emoji: Array<{ name: string; url: string; aliasOf: string; creatorId: string }>; hasMore: boolean }];
   GetEmoji: [{ name?: string }, { image: string; contentType: string; url: string }];
+  SetAppFeatures: [{ botId?: string; features?: { shortcuts?: ReadonlyArray<{ callbackId?: string; name?: string;
+    description?: string; isForMessage?: boolean }>; hasHome?: boolean; isAssistant?: boolean; description?: string;
+    prompts?: ReadonlyArray<{ title?: string; message?: string }> } }, Empty];
+  ListApps: [Empty, { apps: Array<{ botId: string; features: { shortcuts: Array<{ callbackId: string; name: string;
+    description: string; isForMessage: boolean }>; hasHome: boolean; isAssistant: boolean; description: string;
+    prompts: Array<{ title: string; message: string }> } }> }];
+  UseElement: [{ channelId?: string; sequence?: string | number; blockId?: string; actionId?: string; values?: string;
+    clientMessageId?: string }, { channelId: string; sequence: string }];
+  RunShortcut: [{ botId?: string; callbackId?: string; channelId?: string; sequence?: string | number;
+    clientMessageId?: string }, { channelId: string; sequence: string }];
+  OpenHome: [{ botId?: string; isMessages?: boolean; clientMessageId?: string }, { channelId: string;
+    sequence: string }];
+  SetView: [{ operation?: 'OPEN' | 'PUSH' | 'UPDATE' | 'PUBLISH' | 'CLOSE' | 'CLEAR' | 'REJECT';
+    trigger?: { channelId?: string; sequence?: string | number }; viewId?: string; userId?: string; content?: string;
+    hash?: string; errors?: string }, { view: { viewId: string; botId: string; content: string; hash: string;
+    errors: string; isSubmitted: boolean } }];
+  GetViews: [{ trigger?: { channelId?: string; sequence?: string | number }; botId?: string;
+    afterVersion?: string | number; waitMs?: number }, { views: Array<{ viewId: string; botId: string; content: string;
+    hash: string; errors: string; isSubmitted: boolean }>; version: string }];
+  UseView: [{ viewId?: string; operation?: 'ELEMENT' | 'SUBMIT' | 'CLOSE' | 'CLEAR'; blockId?: string;
+    actionId?: string; values?: string; clientMessageId?: string }, { channelId: string; sequence: string }];
+  ReadInteraction: [{ channelId?: string; sequence?: string | number }, { view: { viewId: string; botId: string;
+    content: string; hash: string; errors: string; isSubmitted: boolean }; values: string; message: StoredMessage }];
+  AppendStream: [{ channelId?: string; sequence?: string | number; text?: string }, Empty];
+  StopStream: [{ channelId?: string; sequence?: string | number; text?: string; layout?: string }, Empty];
+  ReadStreams: [{ channelId?: string }, Empty];
+  StartAssistantThread: [{ botId?: string }, Empty];
+  SetAssistantThread: [{ channelId?: string }, Empty];
+  GetAssistantThreads: [{ channelId?: string }, Empty];
+  FindChannelName: [{ name?: string }, Empty];
+  BindChannelName: [{ name?: string }, Empty];
+  Status: [Empty, { nodeId: string; role: string; leaderId: string; term: string; commitIndex: string;
+    appliedIndex: string; firstIndex: string; lastIndex: string; snapshotIndex: string; clusterId: string;
+    version: string; uptimeSeconds: string; hasQuorum: boolean; members: Array<{ nodeId: string; raftAddr: string;
+    grpcAddr: string; httpAddr: string; state: string; matchIndex: string; lastContactMs: string; role: string;
+    progress: number; isReplica: boolean }>; acme: { names: Array<string>; expiresUnixMs: string;
+    nextOrderUnixMs: string; failures: number; error: string }; isReplica: boolean; isBucketUnowned: boolean;
+    missingObjectCount?: string; commit: string; upgrade: { supportedFormat: number; usedFormat: number;
+    requiredFormat: number; rollbackRelease: string; members: Array<{ nodeId: string; supportedFormat: number;
+    release: string }>; isLimited: boolean }; backups: { destination: string; lastSuccessUnixMs: string;
+    lastBackupId: string; everyMs: string; isRunning: boolean; error: string; isOnDataDisk: boolean; isUnowned: boolean;
+    series: string; isEncrypted: boolean; verifyEveryMs: string; lastVerifiedUnixMs: string; damagedCount: number;
+    histories: Array<{ backupId: string; unixMs: string; host: string }> }; configDifferences: Array<{ key: string;
+    groups: Array<{ nodeIds: Array<string> }> }> }];
+  TransferLeadership: [{ targetNodeId?: string }, { leaderId: string; term: string }];
+  Compact: [Empty, { damagedFolders: Array<string>; deletedObjectCount?: string }];
+  ListKeys: [{ afterKey?: string; limit?: number; prefix?: string }, { keys: Array<string>; hasMore: boolean }];
+  TakeBackup: [{ takeOwnership?: boolean }, { backupId: string; unixMs: string; isUnchanged: boolean;
+    storedBytes: string }];
+  Verify: [Empty, { index: string; isConsistent: boolean; members: Array<{ nodeId: string; index: string;
+    stateHash: string; lastScrubUnixMs: string; error: string }> }];
+  MoveFiles: [{ to?: string; pageToken?: string }, { fileCount: string; bytes: string; damagedFileIds: Array<string>;
+    nextPageToken: string }];
+  OwnFiles: [Empty, { bucket: string; check: { fileCount: string; bytes: string; damagedFiles: Array<{ fileId: string;
+    path: string; isMissing: boolean }>; nextPageToken: string } }];
+  VerifyFiles: [{ pageToken?: string; isQuick?: boolean }, { fileCount: string; bytes: string;
+    damagedFiles: Array<{ fileId: string; path: string; isMissing: boolean }>; nextPageToken: string }];
+  FinalizeUpgrade: [Empty, { usedFormat: number }];
+  AddMember: [{ nodeId?: string; raftAddr?: string; grpcAddr?: string; httpAddr?: string },
+    { members: Array<{ nodeId: string; raftAddr: string; grpcAddr: string; httpAddr: string; state: string;
+    matchIndex: string; lastContactMs: string; role: string; progress: number; isReplica: boolean }> }];
+  RemoveMember: [{ nodeId?: string }, { members: Array<{ nodeId: string; raftAddr: string; grpcAddr: string;
+    httpAddr: string; state: string; matchIndex: string; lastContactMs: string; role: string; progress: number;
+    isReplica: boolean }> }];
+  ReplaceMember: [{ oldNodeId?: string; new?: { nodeId?: string; raftAddr?: string; grpcAddr?: string;
+    httpAddr?: string } }, { members: Array<{ nodeId: string; raftAddr: string; grpcAddr: string; httpAddr: string;
+    state: string; matchIndex: string; lastContactMs: string; role: string; progress: number; isReplica: boolean }> }];
+  UpdateMember: [{ nodeId?: string; raftAddr?: string; grpcAddr?: string; httpAddr?: string },
+    { members: Array<{ nodeId: string; raftAddr: string; grpcAddr: string; httpAddr: string; state: string;
+    matchIndex: string; lastContactMs: string; role: string; progress: number; isReplica: boolean }> }];
+  AddReplica: [{ nodeId?: string; raftAddr?: string; grpcAddr?: string; httpAddr?: string },
+    { members: Array<{ nodeId: string; raftAddr: string; grpcAddr: string; httpAddr: string; state: string;
+    matchIndex: string; lastContactMs: string; role: string; progress: number; isReplica: boolean }> }];
+  PromoteMember: [{ nodeId?: string }, { members: Array<{ nodeId: string; raftAddr: string; grpcAddr: string;
+    httpAddr: string; state: string; matchIndex: string; lastContactMs: string; role: string; progress: number;
+    isReplica: boolean }> }];
+  DemoteMember: [{ nodeId?: string }, { members: Array<{ nodeId: string; raftAddr: string; grpcAddr: string;
+    httpAddr: string; state: string; matchIndex: string; lastContactMs: string; role: string; progress: number;
+    isReplica: boolean }> }];
+  Discover: [Empty, { nodeId: string; leaderId: string; clusterId: string; hasQuorum: boolean;
+    nodes: Array<{ nodeId: string; grpcAddr: string; httpAddr: string; isReplica: boolean }>; subject: string }];
   ImportUser: [{ sourceKey?: string; userId?: string; displayName?: string; email?: string;
     roles?: ReadonlyArray<string>; isBot?: boolean; isDisabled?: boolean; useExisting?: boolean; dryRun?: boolean;
     isGuest?: boolean }, { userId: string; created: boolean; isErased: boolean }];

@@ -138,12 +138,13 @@ const deadlineTimer = (expire, ms) => setTimeout(expire, Math.min(Math.max(0, ms
 
 // Generated from proto/ by ./do generate. DO NOT EDIT.
 const READS = new Set([
-  'Discover', 'FindImported', 'GetAvatar', 'GetEmoji', 'GetInteraction', 'GetLoginOptions', 'GetLogo', 'GetMailStatus',
-  'GetNotifications', 'GetOnline', 'GetOrganization', 'GetPresence', 'GetThreads', 'GetUsers', 'ListAdminEvents',
-  'ListChannelMembers', 'ListChannels', 'ListCommands', 'ListEmoji', 'ListFileUsage', 'ListGroups', 'ListHandovers',
-  'ListHooks', 'ListInbox', 'ListKeys', 'ListPins', 'ListPreferences', 'ListScheduled', 'ListThreads', 'ListTokens',
-  'ListTrash', 'ListUnread', 'ListUsers', 'Read', 'ReadHistory', 'ReadRelated', 'ReadReplies', 'ReadThread',
-  'SearchMessages', 'Status', 'SuggestUserId', 'WhoAmI',
+  'Discover', 'FindChannelName', 'FindImported', 'GetAssistantThreads', 'GetAvatar', 'GetEmoji', 'GetInteraction',
+  'GetLoginOptions', 'GetLogo', 'GetMailStatus', 'GetNotifications', 'GetOnline', 'GetOrganization', 'GetPresence',
+  'GetThreads', 'GetUsers', 'GetViews', 'ListAdminEvents', 'ListApps', 'ListChannelMembers', 'ListChannels',
+  'ListCommands', 'ListEmoji', 'ListFileUsage', 'ListGroups', 'ListHandovers', 'ListHooks', 'ListInbox', 'ListKeys',
+  'ListPins', 'ListPreferences', 'ListScheduled', 'ListThreads', 'ListTokens', 'ListTrash', 'ListUnread', 'ListUsers',
+  'Read', 'ReadHistory', 'ReadInteraction', 'ReadRelated', 'ReadReplies', 'ReadStreams', 'ReadThread', 'SearchMessages',
+  'Status', 'SuggestUserId', 'WhoAmI',
 ]);
 const IDEMPOTENT = new Set([
   'DiscardUpload', 'FinalizeUpgrade', 'FollowThread', 'GetPushKey', 'ImportChannel', 'ImportMessages', 'ImportUser',

@@ -13,6 +13,7 @@
 #include "cluster/backup_names.h"
 #include "cluster/backup_records.h"
 #include "raftogram/v1/messaging.pb-c.h"
+#include "store/message_extras.h"
 #include "json/json.h"
 
 #include <errno.h>

@@ -47,8 +47,8 @@
  * `attempt`. A bot's message may have the options `extras`, which is the size of what follows its
  * file ids, and `about_reach`.
  *
- * Version 12 adds the kinds FINALIZE_12, SCHEDULED, SEND_DUE and EMOJI. Once it is in use, older
- * kinds follow further rules, which docs/design/formats.md lists.
+ * Version 12 adds the kinds 23 to 28 and 59 to 62. Once it is in use, older kinds follow further
+ * rules and may have further options, which docs/design/formats.md lists.
  */
 #ifndef RAFTOGRAM_CHAT_COMMAND_H
 #define RAFTOGRAM_CHAT_COMMAND_H
@@ -122,6 +122,12 @@ enum command_kind {
     COMMAND_SET_POLICY = 20,    /* value (policy/) */
     COMMAND_TRASH = 21,         /* value (trash/) */
     COMMAND_MAKE_PRIVATE = 22,  /* value (make_private/) */
+    COMMAND_APP_EVENT = 23,     /* value (apps/) */
+    COMMAND_APP_FEATURES = 24,  /* value (app_features/) */
+    COMMAND_VIEW = 25,          /* value (views/) */
+    COMMAND_STREAM = 26,        /* value (streams/) */
+    COMMAND_ASSISTANT = 27,     /* value (assistants/) */
+    COMMAND_CHANNEL_NAME = 28,  /* value (channel_names/) */
     /* 15 belongs to channels too, 16 and more to what people do in them. */
     COMMAND_ACCOUNT = 32,        /* payload: a struct account_change */
     COMMAND_FILE = 33,           /* value (a struct file_change), channel_id, payload */
@@ -223,8 +229,10 @@ struct command {
     bool minds_leavers;
     /* SEND_MESSAGE: enum command_reach, for reading the channel that a private answer is about */
     uint8_t about_reach;
-    bool is_import;    /* FILE: its channel takes imports, and the sender need not be a member */
-    bool is_of_bucket; /* FILE: its operation is about an object in S3 */
+    bool has_rich_extras; /* SEND_MESSAGE: its extras have a part that version 11 lacks */
+    bool is_by_admin;     /* the sender holds `users` (channel_names/) */
+    bool is_import;       /* FILE: its channel takes imports, and the sender need not be a member */
+    bool is_of_bucket;    /* FILE: its operation is about an object in S3 */
     /* FILE, for an upload without a channel, whose id was given out beforehand: a random number
      * that tells it from others with that id. */
     uint64_t attempt;
@@ -445,8 +453,31 @@ enum command_outcome {
     COMMAND_NOT_EMOJI_CREATOR,
     COMMAND_EMOJI_SHARE_FULL,
     COMMAND_TOO_MANY_EMOJI,
+    /* About blocks. */
+    COMMAND_ELEMENT_NOT_FOUND,
+    COMMAND_BLOCKS_CHANGED,
+    /* About views. */
+    COMMAND_SHORTCUT_NOT_FOUND,
+    COMMAND_NO_HOME,
+    COMMAND_TRIGGER_INVALID,
+    COMMAND_TRIGGER_EXPIRED,
+    COMMAND_TRIGGER_USED,
+    COMMAND_VIEW_NOT_FOUND,
+    COMMAND_VIEW_CHANGED,
+    COMMAND_TOO_MANY_VIEWS,
+    COMMAND_VIEW_SHARE_FULL,
+    COMMAND_EXTERNAL_ID_TAKEN,
+    /* About streams and assistants. */
+    COMMAND_NOT_STREAMING,
+    COMMAND_STREAM_TOO_LONG,
+    COMMAND_STREAM_GAP,
+    COMMAND_TOO_MANY_STREAMS,
+    COMMAND_NOT_AN_ASSISTANT,
+    /* CHANNEL_NAME only. */
+    COMMAND_CHANNEL_NAME_AMBIGUOUS,
+    COMMAND_TOO_MANY_CHANNEL_NAMES,
 };
-#define COMMAND_OUTCOME_LAST COMMAND_TOO_MANY_EMOJI
+#define COMMAND_OUTCOME_LAST COMMAND_TOO_MANY_CHANNEL_NAMES
 
 /* A channel after an UPDATE_CHANNEL or a PURGE_CHANNEL. */
 struct command_channel {

@@ -5,6 +5,7 @@
 #include "chat/attention/attention.h"
 #include "chat/files/file.h"
 #include "chat/policy/policy.h"
+#include "store/message_extras.h"
 
 #include <stddef.h>
 #include <string.h>
@@ -77,6 +78,8 @@ const struct command_option command_options[] = {
            .raises_batch = true),
     OPTION(50, "about_reach", about_reach, (REACH_ACCESS << 1) - 1, 11, .kinds = KIND(SEND_MESSAGE),
            .is_valid = is_reach, .raises_batch = true),
+    OPTION(51, "has_rich_extras", has_rich_extras, 1, 12, .kinds = KIND(SEND_MESSAGE),
+           .raises_batch = true),
 };
 
 static inline uint64_t get(const struct command *command, const struct command_option *option)

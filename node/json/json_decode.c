@@ -616,6 +616,7 @@ static int finish_send(const struct decoder *decoder, const struct place *place,
                                   &request->payload);
     }
     if (unknown != NULL && request->n_file_ids == 0 && request->n_buttons == 0 &&
+        request->layout[0] == '\0' &&
         (request->kind == RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE ||
          request->kind == RAFTOGRAM__V1__MESSAGE_KIND__EDIT)) {
         return refuse_unknown(decoder, place, unknown,

@@ -3,9 +3,13 @@
 #include "services/accounts/accounts.h"
 #include "services/admin_events/admin_events.h"
 #include "services/agreement/agreement.h"
+#include "services/app_features/app_features.h"
 #include "services/apps/apps.h"
+#include "services/assistants/assistants.h"
 #include "services/attention/attention.h"
 #include "services/backups/backups.h"
+#include "services/blocks/blocks.h"
+#include "services/channel_names/channel_names.h"
 #include "services/channels/channels.h"
 #include "services/cluster/cluster.h"
 #include "services/emoji/emoji.h"
@@ -30,15 +34,28 @@
 #include "services/search/search.h"
 #include "services/second_factor/second_factor.h"
 #include "services/slack/slack.h"
+#include "services/streams/streams.h"
 #include "services/trash/trash.h"
+#include "services/views/views.h"
 
 const struct service *const services[] = {
-    &agreement_service,     &keyring_service,       &cluster_service,  &kv_service,
-    &messages_service,      &channels_service,      &accounts_service, &files_service,
-    &previews_service,      &hooks_service,         &search_service,   &presence_service,
-    &people_service,        &attention_service,     &push_service,     &import_service,
-    &policy_service,        &groups_service,        &trash_service,    &make_private_service,
-    &organization_service,  &admin_events_service,  &backups_service,  &mail_service,
-    &notifications_service, &second_factor_service, &renewal_service,  &apps_service,
-    &slack_service,         &scheduled_service,     &emoji_service,    NULL,
+    &agreement_service,     &keyring_service,
+    &cluster_service,       &kv_service,
+    &messages_service,      &channels_service,
+    &accounts_service,      &files_service,
+    &previews_service,      &hooks_service,
+    &search_service,        &presence_service,
+    &people_service,        &attention_service,
+    &push_service,          &import_service,
+    &policy_service,        &groups_service,
+    &trash_service,         &make_private_service,
+    &organization_service,  &admin_events_service,
+    &backups_service,       &mail_service,
+    &notifications_service, &second_factor_service,
+    &renewal_service,       &apps_service,
+    &slack_service,         &scheduled_service,
+    &emoji_service,         &app_features_service,
+    &blocks_service,        &views_service,
+    &streams_service,       &assistants_service,
+    &channel_names_service, NULL,
 };

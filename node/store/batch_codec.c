@@ -3,6 +3,7 @@
 
 #include "base/bytes_reader.h"
 #include "base/errors.h"
+#include "store/message_extras.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/references.h"
+#include "store/message_extras.h"
 #include "store/store.h"
 
 #include <assert.h>
@@ -171,6 +172,11 @@ struct bytes message_extras(const struct message *message)
 {
     const struct bytes mentions = message_stored_mentions(message);
     return (struct bytes){(const uint8_t *)mentions.data + mentions.size, message->extras_size};
+}
+
+bool message_has_extras_of_aside(const struct message *message)
+{
+    return message_extras_are_of_aside(message_extras(message));
 }
 
 static const char separator[] = "@";

@@ -4,7 +4,6 @@
 
 #include "base/buf.h"
 #include "base/prefetch.h"
-#include "store/message_extras.h"
 #include "store/message_files.h"
 
 #include <stdatomic.h>
@@ -102,9 +101,10 @@ struct bytes message_payload(const struct message *message);
 struct bytes message_files(const struct message *message);
 /* Returns what message_extras_decode() reads. */
 struct bytes message_extras(const struct message *message);
+bool message_has_extras_of_aside(const struct message *message);
 static inline bool message_is_aside(const struct message *message)
 {
-    return message->extras_size > 0 && message_extras_are_of_aside(message_extras(message));
+    return message->extras_size > 0 && message_has_extras_of_aside(message);
 }
 /* Returns who wrote it under another person's account; empty if nobody did. */
 struct bytes message_sender_id(const struct message *message);

@@ -10,6 +10,27 @@ static void put_text(struct buf *out, const char *text)
     buf_append(out, text, strlen(text) + 1);
 }
 
+static void put_rich_parts(const struct message_extras *extras, struct buf *out)
+{
+    if (extras->thread_sequence != 0) {
+        buf_append_byte(out, EXTRA_THREAD);
+        buf_append_u64(out, extras->thread_sequence);
+    }
+    if (extras->interaction.type != NULL) {
+        buf_append_byte(out, EXTRA_DETAILS);
+        put_text(out, extras->interaction.type);
+        put_text(out, extras->interaction.details);
+    }
+    if (extras->stream_part != STREAM_PART_NONE) {
+        buf_append_byte(out, EXTRA_STREAM);
+        buf_append_byte(out, extras->stream_part);
+    }
+    if (extras->layout != NULL) {
+        buf_append_byte(out, EXTRA_LAYOUT);
+        put_text(out, extras->layout);
+    }
+}
+
 void message_extras_encode(const struct message_extras *extras, struct buf *out)
 {
     if (extras->has_interaction) {
@@ -34,6 +55,7 @@ void message_extras_encode(const struct message_extras *extras, struct buf *out)
         put_text(out, button->label);
         put_text(out, button->value);
     }
+    put_rich_parts(extras, out);
 }
 
 static const char *take_text(struct bytes_reader *reader)
@@ -74,6 +96,28 @@ static void take_button(struct bytes_reader *reader, struct message_button *out)
     out->value = take_text(reader);
 }
 
+static void take_rich_parts(struct bytes_reader *reader, struct message_extras *out)
+{
+    out->thread_sequence = 0;
+    if ((out->has_interaction || out->about_channel_id != NULL) && take_tag(reader, EXTRA_THREAD)) {
+        const uint8_t *root = bytes_reader_take(reader, sizeof(uint64_t));
+        out->thread_sequence = root != NULL ? load_u64(root) : 0;
+        reader->failed |= out->thread_sequence == 0;
+    }
+    const bool has_details = out->has_interaction && take_tag(reader, EXTRA_DETAILS);
+    out->interaction.type = has_details ? take_text(reader) : NULL;
+    out->interaction.details = has_details ? take_text(reader) : NULL;
+    out->stream_part = STREAM_PART_NONE;
+    if (!out->has_interaction && take_tag(reader, EXTRA_STREAM)) {
+        const uint8_t *part = bytes_reader_take(reader, 1);
+        out->stream_part = part != NULL ? *part : STREAM_PART_NONE;
+        reader->failed |=
+            out->stream_part != STREAM_PART_START && out->stream_part != STREAM_PART_END;
+    }
+    out->layout =
+        !out->has_interaction && take_tag(reader, EXTRA_LAYOUT) ? take_text(reader) : NULL;
+}
+
 bool message_extras_decode(struct bytes data, struct message_extras *out)
 {
     struct bytes_reader reader = bytes_reader_of(data);
@@ -89,8 +133,10 @@ bool message_extras_decode(struct bytes data, struct message_extras *out)
            take_tag(&reader, EXTRA_BUTTON)) {
         take_button(&reader, &out->buttons[out->button_count++]);
     }
+    take_rich_parts(&reader, out);
     return !reader.failed && bytes_reader_left(&reader) == 0 &&
-           data.size <= MESSAGE_EXTRAS_BYTES_MAX;
+           data.size <= (message_extras_are_rich(out) ? MESSAGE_EXTRAS_BYTES_MAX
+                                                      : MESSAGE_PLAIN_EXTRAS_BYTES_MAX);
 }
 
 bool message_extras_are_valid(struct bytes data)

@@ -5,7 +5,14 @@
  *
  *     'a' channel id                                          first, and at most once
  *     'b' u8 style, action id, label, value                   for each button
- *     'i' u64 sequence, command, text, action id, value, channel id    alone
+ *     'i' u64 sequence, command, text, action id, value, channel id    first, without 'a' and 'b'
+ *
+ * From command format 12 on, *rich* parts may follow, in this order and each at most once:
+ *
+ *     't' u64 root of a thread                                with 'a' or 'i'
+ *     'd' type, details                                       with 'i'
+ *     's' u8 enum stream_part                                 without 'i'
+ *     'l' layout                                              without 'i'
  *
  * What is read from it are views. */
 #ifndef RAFTOGRAM_STORE_MESSAGE_EXTRAS_H
@@ -14,9 +21,20 @@
 #include "base/buf.h"
 
 #define MESSAGE_BUTTONS_MAX 25
-#define MESSAGE_EXTRAS_BYTES_MAX (256u << 10)
+#define MESSAGE_PLAIN_EXTRAS_BYTES_MAX (256u << 10) /* without rich parts */
+#define MESSAGE_LAYOUT_BYTES_MAX (256u << 10)
+#define MESSAGE_EXTRAS_BYTES_MAX (MESSAGE_PLAIN_EXTRAS_BYTES_MAX + MESSAGE_LAYOUT_BYTES_MAX)
 
-enum message_extra_tag { EXTRA_ABOUT = 'a', EXTRA_BUTTON = 'b', EXTRA_INTERACTION = 'i' };
+enum message_extra_tag {
+    EXTRA_ABOUT = 'a',
+    EXTRA_BUTTON = 'b',
+    EXTRA_INTERACTION = 'i',
+    EXTRA_THREAD = 't',
+    EXTRA_DETAILS = 'd',
+    EXTRA_STREAM = 's',
+    EXTRA_LAYOUT = 'l',
+};
+enum stream_part { STREAM_PART_NONE, STREAM_PART_START, STREAM_PART_END };
 enum button_style { BUTTON_PLAIN, BUTTON_PRIMARY, BUTTON_DANGER };
 
 struct message_button {
@@ -34,6 +52,8 @@ struct message_interaction {
     const char *value;
     const char *channel_id;
     uint64_t sequence;
+    const char *type;    /* NULL: a command or a press */
+    const char *details; /* with a type: JSON */
 };
 
 struct message_extras {
@@ -42,7 +62,16 @@ struct message_extras {
     struct message_interaction interaction;
     size_t button_count;
     struct message_button buttons[MESSAGE_BUTTONS_MAX];
+    uint64_t thread_sequence; /* of an aside: the thread that it is about; 0: none */
+    uint8_t stream_part;      /* enum stream_part */
+    const char *layout;       /* JSON; NULL: none */
 };
+
+static inline bool message_extras_are_rich(const struct message_extras *extras)
+{
+    return extras->thread_sequence != 0 || extras->interaction.type != NULL ||
+           extras->stream_part != STREAM_PART_NONE || extras->layout != NULL;
+}
 
 void message_extras_encode(const struct message_extras *extras, struct buf *out);
 /* Accepts empty data. Returns false if it is malformed. */
@@ -58,7 +87,8 @@ static inline bool message_extras_begin_with(struct bytes data, enum message_ext
  * part of that conversation for the person. */
 static inline bool message_extras_are_of_aside(struct bytes data)
 {
-    return data.size > 0 && *(const uint8_t *)data.data != EXTRA_BUTTON;
+    return message_extras_begin_with(data, EXTRA_ABOUT) ||
+           message_extras_begin_with(data, EXTRA_INTERACTION);
 }
 
 #endif

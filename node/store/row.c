@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/errors.h"
+#include "store/message_extras.h"
 
 #include <assert.h>
 #include <string.h>

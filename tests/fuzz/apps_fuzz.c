@@ -11,6 +11,7 @@
 #include "chat/slack/ticket.h"
 #include "input.h"
 #include "replicas.h"
+#include "store/message_extras.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

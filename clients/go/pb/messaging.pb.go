@@ -463,8 +463,13 @@ type SendMessageRequest struct {
 	Buttons         []*Button              `protobuf:"bytes,11,rep,name=buttons,proto3" json:"buttons,omitempty"`                                     // of a bot's MESSAGE or EDIT; at most 25
 	// Of a bot's MESSAGE in a direct channel: a private answer, which clients show in that channel.
 	AboutChannelId string `protobuf:"bytes,12,opt,name=about_channel_id,json=aboutChannelId,proto3" json:"about_channel_id,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Of a bot's MESSAGE or EDIT: a JSON object of up to 256 KiB, with Slack's `blocks`, `attachments`, `text` and
+	// `metadata`. The node derives the payload and the buttons from it.
+	Layout              string `protobuf:"bytes,13,opt,name=layout,proto3" json:"layout,omitempty"`
+	IsStreaming         bool   `protobuf:"varint,14,opt,name=is_streaming,json=isStreaming,proto3" json:"is_streaming,omitempty"`                           // of a bot's MESSAGE: AppendStream adds to its text, until StopStream
+	AboutThreadSequence uint64 `protobuf:"varint,15,opt,name=about_thread_sequence,json=aboutThreadSequence,proto3" json:"about_thread_sequence,omitempty"` // with about_channel_id: the root of the thread in which clients show it
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *SendMessageRequest) Reset() {
@@ -579,6 +584,27 @@ func (x *SendMessageRequest) GetAboutChannelId() string {
 		return x.AboutChannelId
 	}
 	return ""
+}
+
+func (x *SendMessageRequest) GetLayout() string {
+	if x != nil {
+		return x.Layout
+	}
+	return ""
+}
+
+func (x *SendMessageRequest) GetIsStreaming() bool {
+	if x != nil {
+		return x.IsStreaming
+	}
+	return false
+}
+
+func (x *SendMessageRequest) GetAboutThreadSequence() uint64 {
+	if x != nil {
+		return x.AboutThreadSequence
+	}
+	return 0
 }
 
 // Whom a message mentions.
@@ -1197,7 +1223,7 @@ type StoredMessage struct {
 	//
 	//	*StoredMessage_IsFromHook
 	Source isStoredMessage_Source `protobuf_oneof:"source"`
-	// Who wrote it under the id of an account that is not their own. Absent otherwise.
+	// Who wrote it under the id of an account that is not their own. A reminder has its author here. Absent otherwise.
 	//
 	// Types that are valid to be assigned to Sender:
 	//
@@ -1229,7 +1255,7 @@ type StoredMessage struct {
 	Origin isStoredMessage_Origin `protobuf_oneof:"origin"`
 	// Of a bot's MESSAGE or EDIT. Those of the latest edit count. JSON leaves the field out if there are none.
 	Buttons []*Button `protobuf:"bytes,16,rep,name=buttons,proto3" json:"buttons,omitempty"`
-	// Set if RunCommand or PressButton has sent it, and absent otherwise. No sender can set it.
+	// Set if RunCommand, PressButton or a method of Apps has sent it, and absent otherwise. No sender can set it.
 	//
 	// Types that are valid to be assigned to Cause:
 	//
@@ -1240,7 +1266,26 @@ type StoredMessage struct {
 	// Types that are valid to be assigned to Subject:
 	//
 	//	*StoredMessage_AboutChannelId
-	Subject       isStoredMessage_Subject `protobuf_oneof:"subject"`
+	Subject isStoredMessage_Subject `protobuf_oneof:"subject"`
+	// Of a bot's MESSAGE or EDIT, as in SendMessage. That of the latest edit counts. Absent if it has none.
+	//
+	// Types that are valid to be assigned to Form:
+	//
+	//	*StoredMessage_Layout
+	Form isStoredMessage_Form `protobuf_oneof:"form"`
+	// Absent unless it begins or ends a streamed answer.
+	//
+	// Types that are valid to be assigned to Streaming:
+	//
+	//	*StoredMessage_IsStreaming
+	//	*StoredMessage_IsStreamEnd
+	Streaming isStoredMessage_Streaming `protobuf_oneof:"streaming"`
+	// Set for a private answer that is about a thread: its root. Absent otherwise.
+	//
+	// Types that are valid to be assigned to SubjectThread:
+	//
+	//	*StoredMessage_AboutThreadSequence
+	SubjectThread isStoredMessage_SubjectThread `protobuf_oneof:"subject_thread"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1473,6 +1518,63 @@ func (x *StoredMessage) GetAboutChannelId() string {
 	return ""
 }
 
+func (x *StoredMessage) GetForm() isStoredMessage_Form {
+	if x != nil {
+		return x.Form
+	}
+	return nil
+}
+
+func (x *StoredMessage) GetLayout() string {
+	if x != nil {
+		if x, ok := x.Form.(*StoredMessage_Layout); ok {
+			return x.Layout
+		}
+	}
+	return ""
+}
+
+func (x *StoredMessage) GetStreaming() isStoredMessage_Streaming {
+	if x != nil {
+		return x.Streaming
+	}
+	return nil
+}
+
+func (x *StoredMessage) GetIsStreaming() bool {
+	if x != nil {
+		if x, ok := x.Streaming.(*StoredMessage_IsStreaming); ok {
+			return x.IsStreaming
+		}
+	}
+	return false
+}
+
+func (x *StoredMessage) GetIsStreamEnd() bool {
+	if x != nil {
+		if x, ok := x.Streaming.(*StoredMessage_IsStreamEnd); ok {
+			return x.IsStreamEnd
+		}
+	}
+	return false
+}
+
+func (x *StoredMessage) GetSubjectThread() isStoredMessage_SubjectThread {
+	if x != nil {
+		return x.SubjectThread
+	}
+	return nil
+}
+
+func (x *StoredMessage) GetAboutThreadSequence() uint64 {
+	if x != nil {
+		if x, ok := x.SubjectThread.(*StoredMessage_AboutThreadSequence); ok {
+			return x.AboutThreadSequence
+		}
+	}
+	return 0
+}
+
 type isStoredMessage_Source interface {
 	isStoredMessage_Source()
 }
@@ -1553,6 +1655,42 @@ type StoredMessage_AboutChannelId struct {
 
 func (*StoredMessage_AboutChannelId) isStoredMessage_Subject() {}
 
+type isStoredMessage_Form interface {
+	isStoredMessage_Form()
+}
+
+type StoredMessage_Layout struct {
+	Layout string `protobuf:"bytes,19,opt,name=layout,proto3,oneof"`
+}
+
+func (*StoredMessage_Layout) isStoredMessage_Form() {}
+
+type isStoredMessage_Streaming interface {
+	isStoredMessage_Streaming()
+}
+
+type StoredMessage_IsStreaming struct {
+	IsStreaming bool `protobuf:"varint,20,opt,name=is_streaming,json=isStreaming,proto3,oneof"` // a MESSAGE whose text grows until its first EDIT; see ReadStreams
+}
+
+type StoredMessage_IsStreamEnd struct {
+	IsStreamEnd bool `protobuf:"varint,21,opt,name=is_stream_end,json=isStreamEnd,proto3,oneof"` // the EDIT with the final text, which clients do not mark as edited
+}
+
+func (*StoredMessage_IsStreaming) isStoredMessage_Streaming() {}
+
+func (*StoredMessage_IsStreamEnd) isStoredMessage_Streaming() {}
+
+type isStoredMessage_SubjectThread interface {
+	isStoredMessage_SubjectThread()
+}
+
+type StoredMessage_AboutThreadSequence struct {
+	AboutThreadSequence uint64 `protobuf:"varint,22,opt,name=about_thread_sequence,json=aboutThreadSequence,proto3,oneof"`
+}
+
+func (*StoredMessage_AboutThreadSequence) isStoredMessage_SubjectThread() {}
+
 type Button struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ActionId      string                 `protobuf:"bytes,1,opt,name=action_id,json=actionId,proto3" json:"action_id,omitempty"` // unique in its message
@@ -1623,13 +1761,31 @@ func (x *Button) GetStyle() Button_Style {
 
 // A command has `command` and `text`. A press has `action_id`, `value` and `sequence`.
 type Interaction struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Command       string                 `protobuf:"bytes,1,opt,name=command,proto3" json:"command,omitempty"` // without a slash
-	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
-	ActionId      string                 `protobuf:"bytes,3,opt,name=action_id,json=actionId,proto3" json:"action_id,omitempty"`
-	Value         string                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"`                          // from the stored button
-	ChannelId     string                 `protobuf:"bytes,5,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"` // where it happened; the bot gets no access to it
-	Sequence      uint64                 `protobuf:"varint,6,opt,name=sequence,proto3" json:"sequence,omitempty"`                   // of the message with the button
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Command   string                 `protobuf:"bytes,1,opt,name=command,proto3" json:"command,omitempty"` // without a slash
+	Text      string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	ActionId  string                 `protobuf:"bytes,3,opt,name=action_id,json=actionId,proto3" json:"action_id,omitempty"`
+	Value     string                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"`                          // from the stored button
+	ChannelId string                 `protobuf:"bytes,5,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"` // where it happened; the bot gets no access to it
+	Sequence  uint64                 `protobuf:"varint,6,opt,name=sequence,proto3" json:"sequence,omitempty"`                   // of the message with the button
+	// The root of the thread in which a command was typed. Absent otherwise.
+	//
+	// Types that are valid to be assigned to Thread:
+	//
+	//	*Interaction_ThreadSequence
+	Thread isInteraction_Thread `protobuf_oneof:"thread"`
+	// Set if a method of Apps has sent it, such as "element" or "view_submission". More types may follow.
+	//
+	// Types that are valid to be assigned to Kind:
+	//
+	//	*Interaction_Type
+	Kind isInteraction_Kind `protobuf_oneof:"kind"`
+	// With `type`: a JSON object, whose members depend on the type.
+	//
+	// Types that are valid to be assigned to Content:
+	//
+	//	*Interaction_Details
+	Content       isInteraction_Content `protobuf_oneof:"content"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1705,6 +1861,84 @@ func (x *Interaction) GetSequence() uint64 {
 	}
 	return 0
 }
+
+func (x *Interaction) GetThread() isInteraction_Thread {
+	if x != nil {
+		return x.Thread
+	}
+	return nil
+}
+
+func (x *Interaction) GetThreadSequence() uint64 {
+	if x != nil {
+		if x, ok := x.Thread.(*Interaction_ThreadSequence); ok {
+			return x.ThreadSequence
+		}
+	}
+	return 0
+}
+
+func (x *Interaction) GetKind() isInteraction_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return nil
+}
+
+func (x *Interaction) GetType() string {
+	if x != nil {
+		if x, ok := x.Kind.(*Interaction_Type); ok {
+			return x.Type
+		}
+	}
+	return ""
+}
+
+func (x *Interaction) GetContent() isInteraction_Content {
+	if x != nil {
+		return x.Content
+	}
+	return nil
+}
+
+func (x *Interaction) GetDetails() string {
+	if x != nil {
+		if x, ok := x.Content.(*Interaction_Details); ok {
+			return x.Details
+		}
+	}
+	return ""
+}
+
+type isInteraction_Thread interface {
+	isInteraction_Thread()
+}
+
+type Interaction_ThreadSequence struct {
+	ThreadSequence uint64 `protobuf:"varint,7,opt,name=thread_sequence,json=threadSequence,proto3,oneof"`
+}
+
+func (*Interaction_ThreadSequence) isInteraction_Thread() {}
+
+type isInteraction_Kind interface {
+	isInteraction_Kind()
+}
+
+type Interaction_Type struct {
+	Type string `protobuf:"bytes,8,opt,name=type,proto3,oneof"`
+}
+
+func (*Interaction_Type) isInteraction_Kind() {}
+
+type isInteraction_Content interface {
+	isInteraction_Content()
+}
+
+type Interaction_Details struct {
+	Details string `protobuf:"bytes,9,opt,name=details,proto3,oneof"`
+}
+
+func (*Interaction_Details) isInteraction_Content() {}
 
 type Command struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2030,6 +2264,7 @@ type RunCommandRequest struct {
 	Name            string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`                                                // of the command, without a slash
 	Text            string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`                                                // its arguments; at most 16 KiB
 	ClientMessageId string                 `protobuf:"bytes,4,opt,name=client_message_id,json=clientMessageId,proto3" json:"client_message_id,omitempty"` // non-empty: a repeat is deduplicated
+	ThreadSequence  uint64                 `protobuf:"varint,5,opt,name=thread_sequence,json=threadSequence,proto3" json:"thread_sequence,omitempty"`     // the root of the thread in which it was typed; 0: none
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2090,6 +2325,13 @@ func (x *RunCommandRequest) GetClientMessageId() string {
 		return x.ClientMessageId
 	}
 	return ""
+}
+
+func (x *RunCommandRequest) GetThreadSequence() uint64 {
+	if x != nil {
+		return x.ThreadSequence
+	}
+	return 0
 }
 
 type PressButtonRequest struct {
@@ -8862,7 +9104,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
-	"\acreated\x18\x03 \x01(\bR\acreated\"\xdf\x03\n" +
+	"\acreated\x18\x03 \x01(\bR\acreated\"\xce\x04\n" +
 	"\x12SendMessageRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x1b\n" +
@@ -8877,7 +9119,10 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x0falso_in_channel\x18\n" +
 	" \x01(\bR\ralsoInChannel\x12.\n" +
 	"\abuttons\x18\v \x03(\v2\x14.raftogram.v1.ButtonR\abuttons\x12(\n" +
-	"\x10about_channel_id\x18\f \x01(\tR\x0eaboutChannelId\"}\n" +
+	"\x10about_channel_id\x18\f \x01(\tR\x0eaboutChannelId\x12\x16\n" +
+	"\x06layout\x18\r \x01(\tR\x06layout\x12!\n" +
+	"\fis_streaming\x18\x0e \x01(\bR\visStreaming\x122\n" +
+	"\x15about_thread_sequence\x18\x0f \x01(\x04R\x13aboutThreadSequence\"}\n" +
 	"\tMentioned\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x1f\n" +
 	"\vis_everyone\x18\x02 \x01(\bR\n" +
@@ -8919,7 +9164,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\n" +
 	"cluster_id\x18\x04 \x01(\tR\tclusterId\"I\n" +
 	"\x0eSubscribeChunk\x127\n" +
-	"\bmessages\x18\x01 \x03(\v2\x1b.raftogram.v1.StoredMessageR\bmessages\"\xb9\x06\n" +
+	"\bmessages\x18\x01 \x03(\v2\x1b.raftogram.v1.StoredMessageR\bmessages\"\xfb\a\n" +
 	"\rStoredMessage\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x1b\n" +
 	"\tauthor_id\x18\x02 \x01(\tR\bauthorId\x12\x18\n" +
@@ -8942,7 +9187,12 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"isImported\x12.\n" +
 	"\abuttons\x18\x10 \x03(\v2\x14.raftogram.v1.ButtonR\abuttons\x12=\n" +
 	"\vinteraction\x18\x11 \x01(\v2\x19.raftogram.v1.InteractionH\x06R\vinteraction\x12*\n" +
-	"\x10about_channel_id\x18\x12 \x01(\tH\aR\x0eaboutChannelIdB\b\n" +
+	"\x10about_channel_id\x18\x12 \x01(\tH\aR\x0eaboutChannelId\x12\x18\n" +
+	"\x06layout\x18\x13 \x01(\tH\bR\x06layout\x12#\n" +
+	"\fis_streaming\x18\x14 \x01(\bH\tR\visStreaming\x12$\n" +
+	"\ris_stream_end\x18\x15 \x01(\bH\tR\visStreamEnd\x124\n" +
+	"\x15about_thread_sequence\x18\x16 \x01(\x04H\n" +
+	"R\x13aboutThreadSequenceB\b\n" +
 	"\x06sourceB\b\n" +
 	"\x06senderB\n" +
 	"\n" +
@@ -8951,7 +9201,10 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x05placeB\b\n" +
 	"\x06originB\a\n" +
 	"\x05causeB\t\n" +
-	"\asubject\"\xb0\x01\n" +
+	"\asubjectB\x06\n" +
+	"\x04formB\v\n" +
+	"\tstreamingB\x10\n" +
+	"\x0esubject_thread\"\xb0\x01\n" +
 	"\x06Button\x12\x1b\n" +
 	"\taction_id\x18\x01 \x01(\tR\bactionId\x12\x14\n" +
 	"\x05label\x18\x02 \x01(\tR\x05label\x12\x14\n" +
@@ -8961,7 +9214,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x05PLAIN\x10\x00\x12\v\n" +
 	"\aPRIMARY\x10\x01\x12\n" +
 	"\n" +
-	"\x06DANGER\x10\x02\"\xa9\x01\n" +
+	"\x06DANGER\x10\x02\"\xa3\x02\n" +
 	"\vInteraction\x12\x18\n" +
 	"\acommand\x18\x01 \x01(\tR\acommand\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x1b\n" +
@@ -8969,7 +9222,13 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x05value\x18\x04 \x01(\tR\x05value\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x05 \x01(\tR\tchannelId\x12\x1a\n" +
-	"\bsequence\x18\x06 \x01(\x04R\bsequence\"j\n" +
+	"\bsequence\x18\x06 \x01(\x04R\bsequence\x12)\n" +
+	"\x0fthread_sequence\x18\a \x01(\x04H\x00R\x0ethreadSequence\x12\x14\n" +
+	"\x04type\x18\b \x01(\tH\x01R\x04type\x12\x1a\n" +
+	"\adetails\x18\t \x01(\tH\x02R\adetailsB\b\n" +
+	"\x06threadB\x06\n" +
+	"\x04kindB\t\n" +
+	"\acontent\"j\n" +
 	"\aCommand\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04hint\x18\x02 \x01(\tR\x04hint\x12 \n" +
@@ -8986,13 +9245,14 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x14ListCommandsResponse\x121\n" +
 	"\bcommands\x18\x01 \x03(\v2\x15.raftogram.v1.CommandR\bcommands\x12+\n" +
 	"\x04apps\x18\x02 \x01(\v2\x15.raftogram.v1.AppListH\x00R\x04appsB\t\n" +
-	"\alisting\"\x86\x01\n" +
+	"\alisting\"\xaf\x01\n" +
 	"\x11RunCommandRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12*\n" +
-	"\x11client_message_id\x18\x04 \x01(\tR\x0fclientMessageId\"\x98\x01\n" +
+	"\x11client_message_id\x18\x04 \x01(\tR\x0fclientMessageId\x12'\n" +
+	"\x0fthread_sequence\x18\x05 \x01(\x04R\x0ethreadSequence\"\x98\x01\n" +
 	"\x12PressButtonRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x1a\n" +
@@ -9974,6 +10234,15 @@ func file_raftogram_v1_messaging_proto_init() {
 		(*StoredMessage_IsImported)(nil),
 		(*StoredMessage_Interaction)(nil),
 		(*StoredMessage_AboutChannelId)(nil),
+		(*StoredMessage_Layout)(nil),
+		(*StoredMessage_IsStreaming)(nil),
+		(*StoredMessage_IsStreamEnd)(nil),
+		(*StoredMessage_AboutThreadSequence)(nil),
+	}
+	file_raftogram_v1_messaging_proto_msgTypes[15].OneofWrappers = []any{
+		(*Interaction_ThreadSequence)(nil),
+		(*Interaction_Type)(nil),
+		(*Interaction_Details)(nil),
 	}
 	file_raftogram_v1_messaging_proto_msgTypes[21].OneofWrappers = []any{
 		(*ListCommandsResponse_Apps)(nil),

@@ -5,6 +5,7 @@
 #include "chat/apps/app.h"
 #include "chat/apps/interaction.h"
 #include "chat/messages/apply_kinds.h"
+#include "store/message_extras.h"
 
 #include <string.h>
 

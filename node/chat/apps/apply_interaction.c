@@ -14,6 +14,7 @@
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_message.h"
 #include "chat/messages/apply_send.h"
+#include "store/message_extras.h"
 
 #include <string.h>
 

@@ -2,6 +2,7 @@
 #include "chat/apps/extras.h"
 
 #include "chat/command_fields.h"
+#include "store/message_extras.h"
 
 #include <assert.h>
 #include <string.h>
@@ -10,7 +11,7 @@ static_assert(MESSAGE_BUTTONS_MAX *
                           (5 + 4 * (BUTTON_ACTION_ID_CHARACTERS_MAX + BUTTON_LABEL_CHARACTERS_MAX +
                                     BUTTON_VALUE_CHARACTERS_MAX)) +
                       COMMAND_ID_BYTES_MAX + 2 <=
-                  MESSAGE_EXTRAS_BYTES_MAX,
+                  MESSAGE_PLAIN_EXTRAS_BYTES_MAX,
               "the largest valid ones fit");
 
 static bool has_characters(struct bytes text, size_t count_min, size_t count_max)
@@ -50,7 +51,8 @@ static const char *find_button_error(const struct message_button *buttons, size_
 const char *extras_find_error(const struct command *message)
 {
     struct message_extras extras;
-    if (!message_extras_decode(message->extras, &extras) || extras.has_interaction) {
+    if (!message_extras_decode(message->extras, &extras) || extras.has_interaction ||
+        message_extras_are_rich(&extras) != message->has_rich_extras) {
         return "buttons or about_channel_id is too long or malformed";
     }
     if (extras.about_channel_id != NULL) {

@@ -7,6 +7,7 @@
 #include "chat/messages/apply_message.h"
 #include "chat/messages/records.h"
 #include "chat/records/record_types.h"
+#include "store/message_extras.h"
 
 #include <string.h>
 

@@ -35,6 +35,7 @@ int command_take_messages(struct bytes_reader *reader, bool may_have_options, st
         command.has_options |= message.has_options;
         command.reach |= message.reach;
         command.claims |= message.claims;
+        command.has_rich_extras |= message.has_rich_extras;
         command.about_reach |= message.about_reach;
         command.extras = message.extras.size > 0 ? message.extras : command.extras;
         command.thread |= message.thread;

@@ -5,6 +5,7 @@
 #include "base/errors.h"
 #include "chat/chat_internal.h"
 #include "chat/scheduled/reminder.h"
+#include "store/message_extras.h"
 
 #include <assert.h>
 #include <stdlib.h>

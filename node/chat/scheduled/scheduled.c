@@ -6,6 +6,7 @@
 #include "chat/command_fields.h"
 #include "chat/messages/send.h"
 #include "chat/record_codec.h"
+#include "store/message_extras.h"
 
 struct bytes scheduled_failure(const struct scheduled *scheduled,
                                const uint8_t cluster_id[CLUSTER_ID_BYTES])

@@ -3,6 +3,7 @@
 #include "chat/files/file.h"
 #include "chat/records/checking.h"
 #include "chat/scheduled/scheduled.h"
+#include "store/message_extras.h"
 
 #define KEY_SCHEDULED KEY_SUBJECT, KEY_NUMBER("id", 8)
 #define STAYS_LISTED POLICY_KEPT("it fails at its time, and stays listed for its author")

@@ -2,12 +2,33 @@
 #include "dispatch/subscriptions/extras_rows.h"
 
 #include "base/unconst.h"
+#include "store/message_extras.h"
 
 size_t extras_rows_size(const struct message_extras *extras)
 {
     return extras->has_interaction ? sizeof(Raftogram__V1__Interaction)
                                    : extras->button_count * (sizeof(Raftogram__V1__Button) +
                                                              sizeof(Raftogram__V1__Button *));
+}
+
+static void fill_rich_parts(const struct message_extras *extras, Raftogram__V1__StoredMessage *row)
+{
+    if (extras->thread_sequence != 0) {
+        row->subject_thread_case =
+            RAFTOGRAM__V1__STORED_MESSAGE__SUBJECT_THREAD_ABOUT_THREAD_SEQUENCE;
+        row->about_thread_sequence = extras->thread_sequence;
+    }
+    if (extras->stream_part == STREAM_PART_START) {
+        row->streaming_case = RAFTOGRAM__V1__STORED_MESSAGE__STREAMING_IS_STREAMING;
+        row->is_streaming = true;
+    } else if (extras->stream_part == STREAM_PART_END) {
+        row->streaming_case = RAFTOGRAM__V1__STORED_MESSAGE__STREAMING_IS_STREAM_END;
+        row->is_stream_end = true;
+    }
+    if (extras->layout != NULL) {
+        row->form_case = RAFTOGRAM__V1__STORED_MESSAGE__FORM_LAYOUT;
+        row->layout = unconst(extras->layout);
+    }
 }
 
 void extras_rows_fill(const struct message_extras *extras, void *space,
@@ -22,6 +43,16 @@ void extras_rows_fill(const struct message_extras *extras, void *space,
         interaction->value = unconst(extras->interaction.value);
         interaction->channel_id = unconst(extras->interaction.channel_id);
         interaction->sequence = extras->interaction.sequence;
+        if (extras->thread_sequence != 0) {
+            interaction->thread_case = RAFTOGRAM__V1__INTERACTION__THREAD_THREAD_SEQUENCE;
+            interaction->thread_sequence = extras->thread_sequence;
+        }
+        if (extras->interaction.type != NULL) {
+            interaction->kind_case = RAFTOGRAM__V1__INTERACTION__KIND_TYPE;
+            interaction->type = unconst(extras->interaction.type);
+            interaction->content_case = RAFTOGRAM__V1__INTERACTION__CONTENT_DETAILS;
+            interaction->details = unconst(extras->interaction.details);
+        }
         row->cause_case = RAFTOGRAM__V1__STORED_MESSAGE__CAUSE_INTERACTION;
         row->interaction = interaction;
         return;
@@ -30,6 +61,7 @@ void extras_rows_fill(const struct message_extras *extras, void *space,
         row->subject_case = RAFTOGRAM__V1__STORED_MESSAGE__SUBJECT_ABOUT_CHANNEL_ID;
         row->about_channel_id = unconst(extras->about_channel_id);
     }
+    fill_rich_parts(extras, row);
     Raftogram__V1__Button *buttons = space;
     row->n_buttons = extras->button_count;
     void *pointers = buttons + extras->button_count;

@@ -4,6 +4,7 @@
 
 #include "chat/command.h"
 #include "raftogram/v1/messaging.pb-c.h"
+#include "store/message_extras.h"
 
 size_t extras_rows_size(const struct message_extras *extras);
 /* `space` has extras_rows_size() bytes. The texts stay views. */

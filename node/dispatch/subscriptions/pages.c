@@ -4,6 +4,7 @@
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/subscriptions/extras_rows.h"
 #include "dispatch/subscriptions/file_rows.h"
+#include "store/message_extras.h"
 #include "json/json.h"
 
 #include <assert.h>

@@ -10,6 +10,7 @@
 #include "dispatch/handler.h"
 #include "driver/requests/clocks.h"
 #include "services/apps/apps.h"
+#include "store/message_extras.h"
 
 /* Errors: also ERR_NOT_FOUND, unless that message is an interaction of this person. Nobody can thus
  * ask how far another person has read. */

@@ -4,6 +4,7 @@
 
 #include "base/errors.h"
 #include "dispatch/access/sender_claims.h"
+#include "store/message_extras.h"
 
 #include <string.h>
 
@@ -25,7 +26,12 @@ bool extras_prepare(struct work *work, const Raftogram__V1__SendMessageRequest *
     if (request->n_buttons > MESSAGE_BUTTONS_MAX) {
         return work_refuse_field(work, "INVALID_FIELD", "a message has at most 25 buttons");
     }
-    struct message_extras extras = {.button_count = request->n_buttons};
+    struct message_extras extras = {
+        .button_count = request->n_buttons,
+        .thread_sequence = request->about_thread_sequence,
+        .stream_part = request->is_streaming ? STREAM_PART_START : STREAM_PART_NONE,
+        .layout = request->layout[0] != '\0' ? request->layout : NULL,
+    };
     for (size_t i = 0; i < request->n_buttons; i++) {
         const Raftogram__V1__Button *button = request->buttons[i];
         if ((unsigned)button->style > BUTTON_DANGER) {
@@ -51,6 +57,7 @@ bool extras_prepare(struct work *work, const Raftogram__V1__SendMessageRequest *
         return false;
     }
     command->extras = buf_bytes(memory);
+    command->has_rich_extras = message_extras_are_rich(&extras);
     work_name_sender(work, command);
     return true;
 }

@@ -6,7 +6,9 @@
 
 static inline bool extras_are_given(const Raftogram__V1__SendMessageRequest *request)
 {
-    return request->n_buttons > 0 || request->about_channel_id[0] != '\0';
+    return request->n_buttons > 0 || request->about_channel_id[0] != '\0' ||
+           request->layout[0] != '\0' || request->is_streaming ||
+           request->about_thread_sequence != 0;
 }
 
 /* Adds them to the command, as a view of `memory`, and names its sender. False: the call has been

@@ -10,6 +10,7 @@
 #include "chat/messages/records.h"
 #include "dispatch/access/channel_access.h"
 #include "dispatch/subscriptions/extras_rows.h"
+#include "store/message_extras.h"
 
 #include <stdlib.h>
 #include <string.h>

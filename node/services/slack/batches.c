@@ -5,6 +5,7 @@
 #include "chat/messages/records.h"
 #include "dispatch/subscriptions/channel_rows.h"
 #include "services/slack/relay_internal.h"
+#include "store/message_extras.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,6 +4,7 @@
 #include "chat/apps/app.h"
 #include "chat/apps/interaction.h"
 #include "generators/accounts.h"
+#include "store/message_extras.h"
 
 #include <stdio.h>
 #include <stdlib.h>

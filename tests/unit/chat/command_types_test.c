@@ -4,6 +4,7 @@
 #include "base/errors.h"
 #include "chat/command_fields.h"
 #include "chat/command_options.h"
+#include "store/message_extras.h"
 
 #include <ctype.h>
 #include <setjmp.h>

@@ -5,6 +5,7 @@
 
 #include "chat/apps/app.h"
 #include "chat/apps/interaction.h"
+#include "store/message_extras.h"
 #include "unit/chat/private_fixture.h"
 
 /* Frees `encoded`. */

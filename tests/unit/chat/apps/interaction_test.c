@@ -2,6 +2,7 @@
  * and the accounting of bytes. */
 #include "chat/people/erasure.h"
 #include "chat/push/push_queries.h"
+#include "store/message_extras.h"
 #include "unit/chat/apps/interaction_fixture.h"
 
 static void open_app(struct fixture *f)

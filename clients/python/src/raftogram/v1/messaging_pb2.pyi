@@ -149,6 +149,9 @@ class SendMessageRequest(_message.Message):
     ALSO_IN_CHANNEL_FIELD_NUMBER: _builtins.int
     BUTTONS_FIELD_NUMBER: _builtins.int
     ABOUT_CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    LAYOUT_FIELD_NUMBER: _builtins.int
+    IS_STREAMING_FIELD_NUMBER: _builtins.int
+    ABOUT_THREAD_SEQUENCE_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     author_id: _builtins.str
     """empty: the caller"""
@@ -165,6 +168,14 @@ class SendMessageRequest(_message.Message):
     """with in_thread: the reply shows in the channel too"""
     about_channel_id: _builtins.str
     """Of a bot's MESSAGE in a direct channel: a private answer, which clients show in that channel."""
+    layout: _builtins.str
+    """Of a bot's MESSAGE or EDIT: a JSON object of up to 256 KiB, with Slack's `blocks`, `attachments`, `text` and
+    `metadata`. The node derives the payload and the buttons from it.
+    """
+    is_streaming: _builtins.bool
+    """of a bot's MESSAGE: AppendStream adds to its text, until StopStream"""
+    about_thread_sequence: _builtins.int
+    """with about_channel_id: the root of the thread in which clients show it"""
     @_builtins.property
     def file_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """of a MESSAGE: up to 10 unattached uploads of the caller to this channel"""
@@ -192,10 +203,13 @@ class SendMessageRequest(_message.Message):
         also_in_channel: _builtins.bool = ...,
         buttons: _abc.Iterable[Global___Button] | None = ...,
         about_channel_id: _builtins.str = ...,
+        layout: _builtins.str = ...,
+        is_streaming: _builtins.bool = ...,
+        about_thread_sequence: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["mentioned", b"mentioned"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "also_in_channel", b"also_in_channel", "author_id", b"author_id", "buttons", b"buttons", "channel_id", b"channel_id", "client_message_id", b"client_message_id", "file_ids", b"file_ids", "in_thread", b"in_thread", "kind", b"kind", "mentioned", b"mentioned", "payload", b"payload", "target_sequence", b"target_sequence"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "also_in_channel", b"also_in_channel", "author_id", b"author_id", "buttons", b"buttons", "channel_id", b"channel_id", "client_message_id", b"client_message_id", "file_ids", b"file_ids", "in_thread", b"in_thread", "is_streaming", b"is_streaming", "kind", b"kind", "layout", b"layout", "mentioned", b"mentioned", "payload", b"payload", "target_sequence", b"target_sequence"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -503,6 +517,10 @@ class StoredMessage(_message.Message):
     BUTTONS_FIELD_NUMBER: _builtins.int
     INTERACTION_FIELD_NUMBER: _builtins.int
     ABOUT_CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    LAYOUT_FIELD_NUMBER: _builtins.int
+    IS_STREAMING_FIELD_NUMBER: _builtins.int
+    IS_STREAM_END_FIELD_NUMBER: _builtins.int
+    ABOUT_THREAD_SEQUENCE_FIELD_NUMBER: _builtins.int
     sequence: _builtins.int
     author_id: _builtins.str
     payload: _builtins.bytes
@@ -520,6 +538,12 @@ class StoredMessage(_message.Message):
     is_thread_only: _builtins.bool
     is_imported: _builtins.bool
     about_channel_id: _builtins.str
+    layout: _builtins.str
+    is_streaming: _builtins.bool
+    """a MESSAGE whose text grows until its first EDIT; see ReadStreams"""
+    is_stream_end: _builtins.bool
+    """the EDIT with the final text, which clients do not mark as edited"""
+    about_thread_sequence: _builtins.int
     @_builtins.property
     def files(self) -> _containers.RepeatedCompositeFieldContainer[Global___File]: ...
     @_builtins.property
@@ -551,15 +575,21 @@ class StoredMessage(_message.Message):
         buttons: _abc.Iterable[Global___Button] | None = ...,
         interaction: Global___Interaction | None = ...,
         about_channel_id: _builtins.str = ...,
+        layout: _builtins.str = ...,
+        is_streaming: _builtins.bool = ...,
+        is_stream_end: _builtins.bool = ...,
+        about_thread_sequence: _builtins.int = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "cause", b"cause", "decision", b"decision", "interaction", b"interaction", "is_from_hook", b"is_from_hook", "is_imported", b"is_imported", "is_thread_only", b"is_thread_only", "mentioned", b"mentioned", "origin", b"origin", "place", b"place", "sender", b"sender", "sender_id", b"sender_id", "source", b"source", "subject", b"subject", "thread", b"thread", "thread_sequence", b"thread_sequence"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "cause", b"cause", "decision", b"decision", "form", b"form", "interaction", b"interaction", "is_from_hook", b"is_from_hook", "is_imported", b"is_imported", "is_stream_end", b"is_stream_end", "is_streaming", b"is_streaming", "is_thread_only", b"is_thread_only", "layout", b"layout", "mentioned", b"mentioned", "origin", b"origin", "place", b"place", "sender", b"sender", "sender_id", b"sender_id", "source", b"source", "streaming", b"streaming", "subject", b"subject", "subject_thread", b"subject_thread", "thread", b"thread", "thread_sequence", b"thread_sequence"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "author_id", b"author_id", "buttons", b"buttons", "cause", b"cause", "client_message_id", b"client_message_id", "decision", b"decision", "files", b"files", "interaction", b"interaction", "is_deleted", b"is_deleted", "is_from_hook", b"is_from_hook", "is_imported", b"is_imported", "is_thread_only", b"is_thread_only", "kind", b"kind", "mentioned", b"mentioned", "origin", b"origin", "payload", b"payload", "place", b"place", "sender", b"sender", "sender_id", b"sender_id", "sequence", b"sequence", "source", b"source", "subject", b"subject", "target_sequence", b"target_sequence", "thread", b"thread", "thread_sequence", b"thread_sequence", "timestamp_unix_ms", b"timestamp_unix_ms"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "author_id", b"author_id", "buttons", b"buttons", "cause", b"cause", "client_message_id", b"client_message_id", "decision", b"decision", "files", b"files", "form", b"form", "interaction", b"interaction", "is_deleted", b"is_deleted", "is_from_hook", b"is_from_hook", "is_imported", b"is_imported", "is_stream_end", b"is_stream_end", "is_streaming", b"is_streaming", "is_thread_only", b"is_thread_only", "kind", b"kind", "layout", b"layout", "mentioned", b"mentioned", "origin", b"origin", "payload", b"payload", "place", b"place", "sender", b"sender", "sender_id", b"sender_id", "sequence", b"sequence", "source", b"source", "streaming", b"streaming", "subject", b"subject", "subject_thread", b"subject_thread", "target_sequence", b"target_sequence", "thread", b"thread", "thread_sequence", b"thread_sequence", "timestamp_unix_ms", b"timestamp_unix_ms"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_cause: _TypeAlias = _typing.Literal["interaction"]  # noqa: Y015
     _WhichOneofArgType_cause: _TypeAlias = _typing.Literal["cause", b"cause"]  # noqa: Y015
     _WhichOneofReturnType_decision: _TypeAlias = _typing.Literal["mentioned"]  # noqa: Y015
     _WhichOneofArgType_decision: _TypeAlias = _typing.Literal["decision", b"decision"]  # noqa: Y015
+    _WhichOneofReturnType_form: _TypeAlias = _typing.Literal["layout"]  # noqa: Y015
+    _WhichOneofArgType_form: _TypeAlias = _typing.Literal["form", b"form"]  # noqa: Y015
     _WhichOneofReturnType_origin: _TypeAlias = _typing.Literal["is_imported"]  # noqa: Y015
     _WhichOneofArgType_origin: _TypeAlias = _typing.Literal["origin", b"origin"]  # noqa: Y015
     _WhichOneofReturnType_place: _TypeAlias = _typing.Literal["is_thread_only"]  # noqa: Y015
@@ -568,14 +598,20 @@ class StoredMessage(_message.Message):
     _WhichOneofArgType_sender: _TypeAlias = _typing.Literal["sender", b"sender"]  # noqa: Y015
     _WhichOneofReturnType_source: _TypeAlias = _typing.Literal["is_from_hook"]  # noqa: Y015
     _WhichOneofArgType_source: _TypeAlias = _typing.Literal["source", b"source"]  # noqa: Y015
+    _WhichOneofReturnType_streaming: _TypeAlias = _typing.Literal["is_streaming", "is_stream_end"]  # noqa: Y015
+    _WhichOneofArgType_streaming: _TypeAlias = _typing.Literal["streaming", b"streaming"]  # noqa: Y015
     _WhichOneofReturnType_subject: _TypeAlias = _typing.Literal["about_channel_id"]  # noqa: Y015
     _WhichOneofArgType_subject: _TypeAlias = _typing.Literal["subject", b"subject"]  # noqa: Y015
+    _WhichOneofReturnType_subject_thread: _TypeAlias = _typing.Literal["about_thread_sequence"]  # noqa: Y015
+    _WhichOneofArgType_subject_thread: _TypeAlias = _typing.Literal["subject_thread", b"subject_thread"]  # noqa: Y015
     _WhichOneofReturnType_thread: _TypeAlias = _typing.Literal["thread_sequence"]  # noqa: Y015
     _WhichOneofArgType_thread: _TypeAlias = _typing.Literal["thread", b"thread"]  # noqa: Y015
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_cause) -> _WhichOneofReturnType_cause | None: ...
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_decision) -> _WhichOneofReturnType_decision | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_form) -> _WhichOneofReturnType_form | None: ...
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_origin) -> _WhichOneofReturnType_origin | None: ...
     @_typing.overload
@@ -585,7 +621,11 @@ class StoredMessage(_message.Message):
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_source) -> _WhichOneofReturnType_source | None: ...
     @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_streaming) -> _WhichOneofReturnType_streaming | None: ...
+    @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_subject) -> _WhichOneofReturnType_subject | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_subject_thread) -> _WhichOneofReturnType_subject_thread | None: ...
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_thread) -> _WhichOneofReturnType_thread | None: ...
 
@@ -649,6 +689,9 @@ class Interaction(_message.Message):
     VALUE_FIELD_NUMBER: _builtins.int
     CHANNEL_ID_FIELD_NUMBER: _builtins.int
     SEQUENCE_FIELD_NUMBER: _builtins.int
+    THREAD_SEQUENCE_FIELD_NUMBER: _builtins.int
+    TYPE_FIELD_NUMBER: _builtins.int
+    DETAILS_FIELD_NUMBER: _builtins.int
     command: _builtins.str
     """without a slash"""
     text: _builtins.str
@@ -659,6 +702,9 @@ class Interaction(_message.Message):
     """where it happened; the bot gets no access to it"""
     sequence: _builtins.int
     """of the message with the button"""
+    thread_sequence: _builtins.int
+    type: _builtins.str
+    details: _builtins.str
     def __init__(
         self,
         *,
@@ -668,12 +714,26 @@ class Interaction(_message.Message):
         value: _builtins.str = ...,
         channel_id: _builtins.str = ...,
         sequence: _builtins.int = ...,
+        thread_sequence: _builtins.int = ...,
+        type: _builtins.str = ...,
+        details: _builtins.str = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["content", b"content", "details", b"details", "kind", b"kind", "thread", b"thread", "thread_sequence", b"thread_sequence", "type", b"type"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["action_id", b"action_id", "channel_id", b"channel_id", "command", b"command", "sequence", b"sequence", "text", b"text", "value", b"value"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["action_id", b"action_id", "channel_id", b"channel_id", "command", b"command", "content", b"content", "details", b"details", "kind", b"kind", "sequence", b"sequence", "text", b"text", "thread", b"thread", "thread_sequence", b"thread_sequence", "type", b"type", "value", b"value"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
-    def WhichOneof(self, oneof_group: _Never) -> None: ...
+    _WhichOneofReturnType_content: _TypeAlias = _typing.Literal["details"]  # noqa: Y015
+    _WhichOneofArgType_content: _TypeAlias = _typing.Literal["content", b"content"]  # noqa: Y015
+    _WhichOneofReturnType_kind: _TypeAlias = _typing.Literal["type"]  # noqa: Y015
+    _WhichOneofArgType_kind: _TypeAlias = _typing.Literal["kind", b"kind"]  # noqa: Y015
+    _WhichOneofReturnType_thread: _TypeAlias = _typing.Literal["thread_sequence"]  # noqa: Y015
+    _WhichOneofArgType_thread: _TypeAlias = _typing.Literal["thread", b"thread"]  # noqa: Y015
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_content) -> _WhichOneofReturnType_content | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_kind) -> _WhichOneofReturnType_kind | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_thread) -> _WhichOneofReturnType_thread | None: ...
 
 Global___Interaction: _TypeAlias = Interaction  # noqa: Y015
 
@@ -829,6 +889,7 @@ class RunCommandRequest(_message.Message):
     NAME_FIELD_NUMBER: _builtins.int
     TEXT_FIELD_NUMBER: _builtins.int
     CLIENT_MESSAGE_ID_FIELD_NUMBER: _builtins.int
+    THREAD_SEQUENCE_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     name: _builtins.str
     """of the command, without a slash"""
@@ -836,6 +897,8 @@ class RunCommandRequest(_message.Message):
     """its arguments; at most 16 KiB"""
     client_message_id: _builtins.str
     """non-empty: a repeat is deduplicated"""
+    thread_sequence: _builtins.int
+    """the root of the thread in which it was typed; 0: none"""
     def __init__(
         self,
         *,
@@ -843,10 +906,11 @@ class RunCommandRequest(_message.Message):
         name: _builtins.str = ...,
         text: _builtins.str = ...,
         client_message_id: _builtins.str = ...,
+        thread_sequence: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "client_message_id", b"client_message_id", "name", b"name", "text", b"text"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "client_message_id", b"client_message_id", "name", b"name", "text", b"text", "thread_sequence", b"thread_sequence"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
