@@ -1,7 +1,7 @@
 /* Proposes the scheduled messages that are due, in small batches.
  *
  * A pass reads the index up to the present, and gives each author one share. Passes follow each
- * other until nothing is due, so that one person's heavy messages delay others by one batch. */
+ * other until nothing is due, so that one person's heavy messages delay others by one share. */
 #include "base/checksum.h"
 #include "base/errors.h"
 #include "chat/scheduled/scheduled_queries.h"
@@ -10,8 +10,11 @@
 #include <string.h>
 
 #define LOOKS_MAX 1024 /* index entries of one step */
-/* The last message may exceed these two. */
-#define BATCH_WEIGHT DUE_ITEMS_MAX
+/* Other sends wait while a batch is applied, so it is small until its messages are this late. */
+#define LATE_MS 3500
+/* The last message may exceed these three. */
+#define BATCH_WEIGHT (DUE_ITEMS_MAX / 4)
+#define LATE_BATCH_WEIGHT DUE_ITEMS_MAX
 #define SHARE_WEIGHT DUE_ITEMS_MAX
 #define SHARES 4096 /* authors who collide in one pass are apart in the next */
 
@@ -72,7 +75,9 @@ static int take_entry(void *context, struct bytes key, struct bytes value)
         *spent += (uint32_t)weight.value;
         search->weight += weight.value;
     }
-    return ++search->look_count == LOOKS_MAX || search->weight >= BATCH_WEIGHT ? ERR_FULL : 0;
+    const uint64_t weight_max =
+        search->now_ms - parts.time_ms < LATE_MS ? BATCH_WEIGHT : LATE_BATCH_WEIGHT;
+    return ++search->look_count == LOOKS_MAX || search->weight >= weight_max ? ERR_FULL : 0;
 }
 
 static int add_item(const struct job_step *step, struct due_item item, struct buf *list)
