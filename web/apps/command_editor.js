@@ -11,12 +11,11 @@ const TEXT_BYTES_MAX = 256;
 /**
  * @param {Command[]} commands
  * @param {string} name
- * @param {boolean} isKept the app has it already
  */
-function check(commands, name, isKept) {
+function check(commands, name) {
   if (!name) throw new Error('Every command needs a name.');
   if (!/^[a-z0-9][a-z0-9_-]{0,31}$/.test(name)) throw new Error(`“${name}” cannot be a command. Use up to 32 lowercase letters, digits, - and _, and begin with a letter or a digit.`);
-  if (COMMANDS.some((own) => own.name === name && !(own.yieldsToApp && isKept))) throw new Error(`/${name} is a command of the chat itself. Choose another name.`);
+  if (COMMANDS.some((own) => own.name === name && !own.yieldsToApp)) throw new Error(`/${name} is a command of the chat itself. Choose another name.`);
   if (commands.filter((other) => other.name === name).length > 1) throw new Error(`/${name} is listed twice.`);
 }
 
@@ -54,7 +53,7 @@ export function commandEditor(initial) {
   const read = () => {
     const commands = [...list.children].map((row) => [...row.querySelectorAll('input')].map(({ value }) => value.trim()))
       .filter((values) => values.some(Boolean)).map(([name, hint, description]) => ({ name: name.replace(/^\//, '').toLowerCase(), hint, description }));
-    for (const { name } of commands) check(commands, name, initial.some((old) => old.name === name));
+    for (const { name } of commands) check(commands, name);
     return commands;
   };
   return { element: make('fieldset', { class: 'command-editor' }, make('legend', {}, 'Commands'), list, add), read };

@@ -48,9 +48,12 @@ test('an admin adds an app in spite of a failed step, gets its variables once, a
   assert.equal(await page.locator('.app-warning').count(), scene.root.hello.hasSlack ? 0 : 1);
   await page.fill('#app-name', 'Deploy bot');
   await page.fill('#app-username', 'deploy');
-  await page.fill('#command-name-1', '/topic');
+  await page.fill('#command-name-1', '/remind'); // an app may take this one
+  await press(page, 'Add a command');
+  await page.fill('#command-name-2', '/topic');
   await press(page, 'Add app');
   await see(page, '#app-form .form-error', '/topic is a command of the chat itself');
+  await page.fill('#command-name-2', '');
   await page.fill('#command-name-1', '/deploy');
   await page.fill('#command-hint-1', 'SERVICE [VERSION]');
   await page.fill('#command-description-1', 'Deploy a <i>service</i>');
