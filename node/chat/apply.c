@@ -11,6 +11,7 @@
 #include "chat/apply_record_access.h"
 #include "chat/attention/apply_attention.h"
 #include "chat/command_type.h"
+#include "chat/hub_topics.h"
 #include "chat/messages/apply_kinds.h"
 
 #include <string.h>
@@ -312,6 +313,7 @@ void chat_apply_end(struct chat *chat)
     if (have_hooks_changed) {
         hub_wake_channel(chat->hub, HUB_HOOKS);
     }
+    hub_wake_deferred(chat->hub);
     applier->touched_count = 0;
     if (is_newly_due && applier->flush_wanted != NULL) {
         applier->flush_wanted(applier->flush_wanted_context);

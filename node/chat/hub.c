@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/errors.h"
 #include "chat/hash_table.h"
+#include "chat/hub_topics.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -24,6 +25,9 @@ struct hub {
     pthread_mutex_t lock;
     struct hub_channel *channels;
     atomic_size_t count; /* changed under the lock, read without */
+    /* The applying thread's. */
+    uint64_t deferred[HUB_DEFERRED_MAX];
+    size_t deferred_count; /* may exceed the array */
 };
 
 int hub_create(struct hub **out)
@@ -275,6 +279,31 @@ void hub_wake_channel(struct hub *hub, uint64_t channel_number)
         wake(channel);
     }
     pthread_mutex_unlock(&hub->lock);
+}
+
+void hub_defer_wake(struct hub *hub, uint64_t topic)
+{
+    if (hub->deferred_count < HUB_DEFERRED_MAX) {
+        hub->deferred[hub->deferred_count] = topic;
+    }
+    hub->deferred_count++;
+}
+
+void hub_wake_deferred(struct hub *hub)
+{
+    if (hub->deferred_count > HUB_DEFERRED_MAX) {
+        pthread_mutex_lock(&hub->lock);
+        for (struct hub_channel *each = hub->channels; each != NULL; each = each->hh.next) {
+            if ((each->number & HUB_TOPIC_BIT) != 0) {
+                wake(each);
+            }
+        }
+        pthread_mutex_unlock(&hub->lock);
+        hub->deferred_count = 0;
+    }
+    while (hub->deferred_count > 0) {
+        hub_wake_channel(hub, hub->deferred[--hub->deferred_count]);
+    }
 }
 
 void hub_wake_all(struct hub *hub)

@@ -5,6 +5,7 @@
 #include "dispatch/login/attempts.h"
 #include "dispatch/login/passwords.h"
 #include "dispatch/shares.h"
+#include "dispatch/waits.h"
 
 #include <stdlib.h>
 
@@ -27,6 +28,9 @@ static int create_parts(struct dispatch *dispatch)
     }
     if (rc == 0) {
         rc = catch_ups_create(dispatch, &core->catch_ups);
+    }
+    if (rc == 0) {
+        rc = waits_create(dispatch, &core->waits);
     }
     return rc == 0 ? shares_create(dispatch, &core->shares) : rc;
 }
@@ -140,6 +144,7 @@ void dispatch_destroy(struct dispatch *dispatch)
     for (size_t i = 0; i < SERVICES_MAX; i++) {
         free(core->states[i]);
     }
+    waits_destroy(core->waits);
     attempts_destroy(dispatch->attempts);
     catch_ups_destroy(core->catch_ups);
     clients_destroy(dispatch->clients);

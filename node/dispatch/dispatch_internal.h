@@ -74,6 +74,7 @@ struct dispatch_core {
     atomic_uint_fast64_t refusals[DISPATCH_REFUSALS];
     struct unread *unread;
     struct shares *shares;
+    struct waits *waits;
     struct allowances *allowances;
     atomic_uint_fast64_t calls[DISPATCH_METHOD_COUNT][DISPATCH_CODES];
     pthread_mutex_t stream_lock;

@@ -3,6 +3,7 @@
 #include "base/errors.h"
 #include "base/thread.h"
 #include "dispatch/subscriptions/watch.h"
+#include "dispatch/waits.h"
 
 #include <stdio.h>
 
@@ -105,6 +106,9 @@ static void *run_reader(void *context)
             mailbox_wait(&reader->mailbox, until_ns > now_ns ? until_ns - now_ns : 0);
         }
         has_more = run_jobs(reader);
+        if (reader == &reader->dispatch->core->readers[0]) {
+            waits_serve(reader->dispatch->core->waits);
+        }
         subscriptions_open(reader);
         subscriptions_check(reader);
         has_more |= subscriptions_serve(reader);
