@@ -1,4 +1,4 @@
-raftogram_module(frontend_slack DEPS frontend_ws frontend_common http1 json markup proto)
+raftogram_module(frontend_slack DEPS frontend_ws frontend_common blocks http1 json markup proto)
 
 # Each file methods/NAME.c defines the table slack_NAME_methods. This lists the tables.
 file(GLOB METHOD_FILES CONFIGURE_DEPENDS methods/*.c)

@@ -2,28 +2,19 @@
 #ifndef RAFTOGRAM_SLACK_IDS_H
 #define RAFTOGRAM_SLACK_IDS_H
 
+#include "blocks/slack_ids.h"
 #include "common/lookups.h"
 
 #define SLACK_TEAM_ID "TOJQWM5DPM5ZGC3I" /* of "raftogram" */
-#define SLACK_ID_BYTES_MAX (1 + (LOOKUP_ID_BYTES_MAX * 8 + 4) / 5)
 
-/* These two are returned by value, as in json_string(slack_id('U', user_id).text). */
-struct slack_id {
-    char text[SLACK_ID_BYTES_MAX + 1];
-};
+_Static_assert(SLACK_OWN_ID_BYTES_MAX == LOOKUP_ID_BYTES_MAX, "buffers for ids have either size");
+
 struct slack_ts {
     char text[32];
 };
 
-/* A letter, and our id in base32: U for a user, B for a bot, A for its app, S for a group, F for a
- * file. */
-struct slack_id slack_id(char letter, const char *id);
 /* C for a public channel, D for a direct one of one or two people, and G for the others. */
 struct slack_id slack_channel_id(const Raftogram__V1__Channel *channel);
-/* False: `text` is not what slack_id() makes with one of these letters. */
-bool slack_read_id(struct bytes text, const char *letters, char out[LOOKUP_ID_BYTES_MAX + 1]);
-/* Reads a U or B id, "@id" or our own id. False: it is empty, too long or not UTF-8. */
-bool slack_read_user(struct bytes text, char out[LOOKUP_ID_BYTES_MAX + 1]);
 
 #define SLACK_TS_MODULUS 1000000
 

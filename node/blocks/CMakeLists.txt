@@ -1,0 +1,1 @@
+raftogram_module(blocks DEPS base json markup)
