@@ -187,7 +187,8 @@ static json_t *domain_json(const struct socket *socket)
     return slack_string_json((struct bytes){host, strcspn(host, ".:/")});
 }
 
-static json_t *command_json(const struct socket *socket, const struct slack_batch *batch)
+static json_t *command_json(const struct socket *socket, const struct slack_batch *batch,
+                            json_t *message)
 {
     const Raftogram__V1__StoredMessage *entry = batch->events[0].entry;
     return json_pack(
@@ -225,17 +226,50 @@ static json_t *press_json(const struct socket *socket, const struct slack_batch 
 
 /* ---- envelopes ---- */
 
+struct interaction_row {
+    const char *type;     /* Interaction.type */
+    const char *envelope; /* NULL: the payload is an event of the Events API */
+    json_t *(*payload)(const struct socket *socket, const struct slack_batch *batch,
+                       json_t *message);
+};
+
+static const struct interaction_row interaction_rows[] = {
+    {"command", "slash_commands", command_json},
+    {"press", "interactive", press_json},
+    {"element", "interactive", press_json},
+};
+
+/* NULL: the event is no interaction. */
+static const struct interaction_row *find_row(const struct slack_event *event)
+{
+    if (!slack_is_interaction(&event->key)) {
+        return NULL;
+    }
+    const Raftogram__V1__Interaction *interaction = event->entry->interaction;
+    const char *type = interaction->kind_case == RAFTOGRAM__V1__INTERACTION__KIND_TYPE
+                           ? interaction->type
+                       : event->type == SLACK_EVENT_COMMAND ? "command"
+                                                            : "press";
+    for (size_t i = 0; i < sizeof(interaction_rows) / sizeof(interaction_rows[0]); i++) {
+        if (strcmp(interaction_rows[i].type, type) == 0) {
+            return &interaction_rows[i];
+        }
+    }
+    return NULL;
+}
+
 json_t *envelope_of_event(struct socket *socket, const struct slack_batch *batch,
                           const struct slack_event *event, json_t *message, json_t *previous)
 {
     const char *type = "events_api";
     json_t *payload;
-    if (event->type == SLACK_EVENT_COMMAND) {
-        type = "slash_commands";
-        payload = slack_merge(interaction_json(socket, batch), command_json(socket, batch));
-    } else if (event->type == SLACK_EVENT_PRESS) {
-        type = "interactive";
-        payload = slack_merge(interaction_json(socket, batch), press_json(socket, batch, message));
+    const struct interaction_row *row = find_row(event);
+    if (row != NULL && row->envelope != NULL) {
+        type = row->envelope;
+        payload =
+            slack_merge(interaction_json(socket, batch), row->payload(socket, batch, message));
+    } else if (row != NULL) {
+        payload = callback_json(socket, event, row->payload(socket, batch, message));
     } else {
         payload = callback_json(socket, event, event_json(batch, event, message, previous));
     }
@@ -244,8 +278,8 @@ json_t *envelope_of_event(struct socket *socket, const struct slack_batch *batch
                                              event_id_of(socket, event).text));
     return json_pack("{s:s, s:s, s:o, s:b, s:I, s:s}", "envelope_id",
                      envelope_id_of(socket, &event->key).text, "type", type, "payload", payload,
-                     "accepts_response_payload", batch->origin != NULL, "retry_attempt",
-                     (json_int_t)event->attempt, "retry_reason",
+                     "accepts_response_payload", row != NULL && row->envelope != NULL,
+                     "retry_attempt", (json_int_t)event->attempt, "retry_reason",
                      event->attempt > 0 ? "timeout" : "");
 }
 

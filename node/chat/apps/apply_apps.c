@@ -15,8 +15,9 @@ static bool has_room(struct record_access *records)
 }
 
 /* A disabled bot passes, so that an admin can free its names. */
-static enum command_outcome check(struct record_access *records, const struct app_change *change,
-                                  bool is_app, struct buf *result)
+enum command_outcome records_check_app(struct record_access *records,
+                                       const struct app_change *change, bool is_app,
+                                       struct buf *result)
 {
     struct account account;
     if (!is_app && change->is_by_admin == 0) {
@@ -56,7 +57,7 @@ int apply_app_change(struct chat *chat, const struct command *command, struct co
     struct app before = {0};
     const bool is_app = RECORDS_FIND(&records, &before, app_record, change.bot_id);
     buf_reset(result);
-    out->outcome = check(&records, &change, is_app, result);
+    out->outcome = records_check_app(&records, &change, is_app, result);
     out->items = buf_bytes(result);
     records_fail(&records, buf_failed(result) ? ERR_NOMEM : 0);
     if (out->outcome == COMMAND_OK && is_app && bytes_equal(before.commands, change.commands)) {

@@ -1,9 +1,10 @@
-/* Turns a command or a press into a message. Every refusal comes before the direct channel is
+/* Turns an interaction into a message. Every refusal comes before the direct channel is
  * opened. */
 #include "chat/apps/apply_interaction.h"
 
 #include "base/check.h"
 #include "base/errors.h"
+#include "chat/app_features/apply_features.h"
 #include "chat/apps/app.h"
 #include "chat/apps/apply_extras.h"
 #include "chat/apps/interaction.h"
@@ -23,11 +24,12 @@ struct step {
     struct record_access records;
     const struct command *command;
     struct interaction interaction;
-    struct attended origin; /* where it happened */
+    const struct interaction_hooks *hooks; /* may be NULL */
+    struct attended origin;                /* where it happened; zeroed: in no channel */
     struct bytes bot_id;
     struct buf people;              /* the person and the bot, as their direct channel lists them */
     struct overlay_channel *direct; /* NULL: they have none yet */
-    /* Of a press: */
+    /* Of an interaction with a message: */
     struct message *original;
     struct message *edit; /* the latest one; may be NULL */
     struct message_button button;
@@ -50,12 +52,18 @@ static enum command_outcome find_bot(struct step *step, uint64_t floor)
         step->bot_id = records_find_command(&step->records, interaction->command);
         return step->bot_id.size > 0 ? COMMAND_OK : COMMAND_COMMAND_NOT_FOUND;
     }
+    step->bot_id = interaction->bot_id;
+    if (interaction->sequence == 0) {
+        return COMMAND_OK;
+    }
     step->original =
         interaction->sequence >= floor ? find_message(step, interaction->sequence) : NULL;
     if (step->original == NULL || step->original->kind != MESSAGE_PLAIN) {
         return COMMAND_TARGET_NOT_FOUND;
     }
-    step->bot_id = message_author_id(step->original);
+    if (interaction->type != INTERACTION_MESSAGE_SHORTCUT) {
+        step->bot_id = message_author_id(step->original);
+    }
     return COMMAND_OK;
 }
 
@@ -119,6 +127,10 @@ static enum command_outcome find_button(struct step *step)
             step, load_u64((const uint8_t *)edits.data + edits.size - sizeof(uint64_t)));
         records_fail(&step->records, step->edit == NULL ? ERR_CORRUPT : 0);
     }
+    if (step->interaction.type == INTERACTION_ELEMENT) {
+        const uint64_t latest = step->edit != NULL ? step->edit->sequence : 0;
+        return latest == step->interaction.edit_sequence ? COMMAND_OK : COMMAND_BLOCKS_CHANGED;
+    }
     struct message_extras extras;
     (void)message_extras_decode(message_extras(step->edit != NULL ? step->edit : step->original),
                                 &extras);
@@ -131,16 +143,34 @@ static enum command_outcome find_button(struct step *step)
     return COMMAND_BUTTON_NOT_FOUND;
 }
 
-static enum command_outcome check(struct step *step)
+static enum command_outcome check_in_channel(struct step *step)
 {
+    const struct interaction *interaction = &step->interaction;
     enum command_outcome outcome = COMMAND_OK;
     records_fail(&step->records,
                  apply_refuse_archived(step->records.chat, step->origin.channel, &outcome));
-    if (outcome == COMMAND_OK && step->original != NULL) {
-        outcome = find_button(step);
-    } else if (outcome == COMMAND_OK &&
-               !guests_may_command(&step->origin, step->interaction.user_id, step->bot_id)) {
-        outcome = COMMAND_BOT_NOT_IN_CHANNEL;
+    if (outcome != COMMAND_OK) {
+        return outcome;
+    }
+    if (step->original != NULL && interaction->type != INTERACTION_MESSAGE_SHORTCUT) {
+        return find_button(step);
+    }
+    if (!guests_may_command(&step->origin, interaction->user_id, step->bot_id)) {
+        return COMMAND_BOT_NOT_IN_CHANNEL;
+    }
+    const bool is_gone =
+        step->original != NULL && (step->original->is_deleted || message_is_aside(step->original));
+    return is_gone || interaction->thread_sequence > step->origin.last_sequence
+               ? COMMAND_TARGET_NOT_FOUND
+               : COMMAND_OK;
+}
+
+static enum command_outcome check(struct step *step)
+{
+    enum command_outcome outcome =
+        step->origin.channel != NULL ? check_in_channel(step) : COMMAND_OK;
+    if (outcome == COMMAND_OK) {
+        outcome = features_check_interaction(&step->records, &step->interaction);
     }
     struct account bot;
     if (outcome == COMMAND_OK &&
@@ -149,40 +179,54 @@ static enum command_outcome check(struct step *step)
          bytes_equal(step->bot_id, step->interaction.user_id))) {
         outcome = COMMAND_BOT_UNAVAILABLE;
     }
+    if (outcome == COMMAND_OK && step->hooks != NULL && step->hooks->check != NULL) {
+        outcome = step->hooks->check(&step->records, step->hooks->context);
+    }
     return outcome;
 }
 
 /* ---- the message ---- */
 
+static const char *take_text(struct bytes *list)
+{
+    struct bytes text;
+    return account_list_next(list, &text) ? text.data : "";
+}
+
+/* An interaction with a type has no text, so that no search finds it. */
 static void write_content(const struct step *step, struct buf *text, struct buf *encoded)
 {
     const struct interaction *given = &step->interaction;
+    const bool is_press = step->button.label != NULL;
     struct buf texts = {0};
     account_list_add(&texts, given->command);
     account_list_add(&texts, given->text);
+    account_list_add(&texts, given->action_id);
+    account_list_add(&texts, is_press ? bytes_of_text(step->button.value) : given->value);
     account_list_add(&texts, given->channel_id);
+    account_list_add(&texts, given->details.size > 0 ? given->details : bytes_of_text("{}"));
     if (buf_failed(&texts)) {
         encoded->failed = true;
         buf_finish(&texts);
         return;
     }
-    const char *command = (const char *)texts.data;
-    const char *words = command + given->command.size + 1;
-    const bool is_press = step->original != NULL;
-    const struct message_extras extras = {
-        .has_interaction = true,
-        .interaction = {.command = command,
-                        .text = words,
-                        .action_id = is_press ? step->button.action_id : "",
-                        .value = is_press ? step->button.value : "",
-                        .channel_id = words + given->text.size + 1,
-                        .sequence = given->sequence},
-    };
+    struct message_extras extras = {.has_interaction = true,
+                                    .thread_sequence = given->thread_sequence};
+    struct message_interaction *stored = &extras.interaction;
+    struct bytes list = buf_bytes(&texts);
+    stored->command = take_text(&list);
+    stored->text = take_text(&list);
+    stored->action_id = take_text(&list);
+    stored->value = take_text(&list);
+    stored->channel_id = take_text(&list);
+    stored->details = take_text(&list);
+    stored->sequence = given->sequence;
+    stored->type = interaction_type_name((enum interaction_type)given->type);
     message_extras_encode(&extras, encoded);
     if (is_press) {
         buf_printf(text, "Pressed \"%s\"", step->button.label);
-    } else {
-        buf_printf(text, "/%s%s%s", command, words[0] != '\0' ? " " : "", words);
+    } else if (stored->type == NULL) {
+        buf_printf(text, "/%s%s%s", stored->command, given->text.size > 0 ? " " : "", stored->text);
     }
     buf_finish(&texts);
 }
@@ -205,6 +249,19 @@ static void send_message(struct step *step, bool is_new, struct command_result *
 {
     struct record_access *records = &step->records;
     const struct attended direct = attended_of(records, step->direct);
+    out->sequence = features_limit_openings(&direct, &step->interaction);
+    if (out->sequence != 0) {
+        out->deduplicated = true;
+        return;
+    }
+    if (step->hooks != NULL) {
+        step->hooks->note(&direct, step->hooks->context);
+    }
+    if (step->origin.channel != NULL) {
+        note_channels(step, &direct);
+    } else {
+        step->interaction.channel_id = conversation_plain_id(direct.stored_id);
+    }
     struct buf text = {0};
     struct buf extras = {0};
     struct buf mentions = {0};
@@ -212,7 +269,6 @@ static void send_message(struct step *step, bool is_new, struct command_result *
     mention_list_add(&mentions, &(struct mention_entry){.is_decided = true});
     records_fail(records,
                  buf_failed(&text) || buf_failed(&extras) || buf_failed(&mentions) ? ERR_NOMEM : 0);
-    note_channels(step, &direct);
     if (is_new) {
         extras_hide_channel(&direct, step->interaction.user_id);
     }
@@ -272,7 +328,8 @@ static void open_and_send(struct step *step, struct command_result *out)
 
 static void interact(struct step *step, uint64_t floor, struct command_result *out)
 {
-    const bool is_shut_out = !conversation_is_marked(step->origin.stored_id) &&
+    const bool is_shut_out = step->origin.channel != NULL &&
+                             !conversation_is_marked(step->origin.stored_id) &&
                              items_is_shut_out(&step->origin, step->interaction.user_id);
     out->outcome = is_shut_out ? COMMAND_CHANNEL_NOT_FOUND : find_bot(step, floor);
     if (out->outcome != COMMAND_OK) {
@@ -301,26 +358,31 @@ static bool is_sender(const struct command *command, struct bytes user_id)
     return memcmp(subject, command->guard.subject, sizeof(subject)) == 0;
 }
 
-int apply_interaction(struct chat *chat, const struct command *command, struct command_result *out)
+int apply_interaction_with(struct chat *chat, const struct command *command,
+                           const struct interaction *interaction,
+                           const struct interaction_hooks *hooks, struct command_result *out)
 {
     struct step step = {.records = {.chat = chat, .now_ms = (uint64_t)command->timestamp_ms},
-                        .command = command};
-    if (interaction_decode(command->value, &step.interaction) != 0 ||
-        !is_sender(command, step.interaction.user_id)) {
+                        .command = command,
+                        .interaction = *interaction,
+                        .hooks = hooks};
+    if (!is_sender(command, interaction->user_id)) {
         out->outcome = COMMAND_REFUSED;
         return 0;
     }
-    const struct command place = {.channel_id = step.interaction.channel_id,
-                                  .reach = (uint8_t)step.interaction.reach};
-    struct channel_access access;
-    const int rc = apply_find_access(
-        chat, command->guard.subject, &place,
-        step.interaction.command.size > 0 ? CHANNEL_WRITE : CHANNEL_READ, &access, &out->outcome);
-    if (access.channel == NULL) {
-        return rc;
+    struct channel_access access = {0};
+    if (interaction->channel_id.size > 0) {
+        const struct command place = {.channel_id = interaction->channel_id,
+                                      .reach = (uint8_t)interaction->reach};
+        const int rc = apply_find_access(
+            chat, command->guard.subject, &place,
+            interaction->command.size > 0 ? CHANNEL_WRITE : CHANNEL_READ, &access, &out->outcome);
+        if (access.channel == NULL) {
+            return rc;
+        }
+        access.channel->pins++;
+        step.origin = attended_of(&step.records, access.channel);
     }
-    access.channel->pins++;
-    step.origin = attended_of(&step.records, access.channel);
     interact(&step, access.floor, out);
     if (step.direct != NULL) {
         if (out->outcome == COMMAND_OK) {
@@ -328,9 +390,21 @@ int apply_interaction(struct chat *chat, const struct command *command, struct c
         }
         step.direct->pins--;
     }
-    access.channel->pins--;
+    if (access.channel != NULL) {
+        access.channel->pins--;
+    }
     message_unref(step.edit);
     message_unref(step.original);
     buf_finish(&step.people);
     return records_finish(&step.records);
+}
+
+int apply_interaction(struct chat *chat, const struct command *command, struct command_result *out)
+{
+    struct interaction interaction;
+    if (interaction_of_command(command, &interaction) != 0) {
+        out->outcome = COMMAND_REFUSED;
+        return 0;
+    }
+    return apply_interaction_with(chat, command, &interaction, NULL, out);
 }

@@ -133,12 +133,18 @@ bool guests_may_command(const struct attended *at, struct bytes user_id, struct 
     if (!is_in(at, bot_id)) {
         return false;
     }
-    if (!has_restrictions(at->records) || !is_direct(at)) {
+    return !has_restrictions(at->records) || !is_direct(at) ||
+           guests_may_use_app(at->records, user_id, bot_id);
+}
+
+bool guests_may_use_app(struct record_access *records, struct bytes user_id, struct bytes bot_id)
+{
+    if (!is_guest(records, user_id)) {
         return true;
     }
     /* A direct channel proves nothing: the guest opens one by pressing any button of the bot. */
     struct search search = {
-        .records = at->records, .skips_direct = true, .count = 1, .missing = {bot_id}};
+        .records = records, .skips_direct = true, .count = 1, .missing = {bot_id}};
     search_channels_of(&search, user_id);
     return search.count == 0;
 }

@@ -13,5 +13,7 @@ struct bytes guests_limit_mentions(const struct attended *at, const struct comma
 
 /* False if the person is a guest who may not run the bot's commands in this channel. */
 bool guests_may_command(const struct attended *at, struct bytes user_id, struct bytes bot_id);
+/* False if the person is a guest with whom the bot shares no channel but direct ones. */
+bool guests_may_use_app(struct record_access *records, struct bytes user_id, struct bytes bot_id);
 
 #endif

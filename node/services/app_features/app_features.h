@@ -1,4 +1,5 @@
-/* The service `app_features`. */
+/* The service `app_features`: what apps declare, and the shortcuts and tabs that people then use.
+ */
 #ifndef RAFTOGRAM_SERVICES_APP_FEATURES_H
 #define RAFTOGRAM_SERVICES_APP_FEATURES_H
 

@@ -9,7 +9,7 @@ extern const struct service apps_service;
 /* The rule of a COMMAND_APPS. */
 enum node_outcome apps_check_change(const struct leader_check *leader,
                                     const struct command *command);
-/* The rule of a COMMAND_INTERACTION. */
+/* The rule of a COMMAND_INTERACTION and a COMMAND_APP_EVENT. */
 enum node_outcome apps_check_interaction(const struct leader_check *leader,
                                          const struct command *command);
 

@@ -1,12 +1,10 @@
 /* SetCommands and ListCommands. */
 #include "base/errors.h"
 #include "base/unconst.h"
-#include "chat/accounts/account_queries.h"
 #include "chat/apps/app.h"
-#include "chat/records/record_queries.h"
 #include "services/accounts/accounts.h"
 #include "services/apps/apps.h"
-#include "services/guests/guests.h"
+#include "services/apps/listing.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -167,58 +165,7 @@ enum node_outcome apps_check_change(const struct leader_check *leader,
 
 /* ---- ListCommands ---- */
 
-struct listed_app {
-    char id[ACCOUNT_ID_BYTES_MAX + 1];
-    struct buf record;
-    struct app app; /* views of the record */
-};
-
-/* The enabled apps. */
-struct listing {
-    size_t count;
-    struct listed_app apps[APPS_MAX];
-    char *ids[APPS_MAX];  /* those of `apps`, with the ones that the caller may see in front */
-    size_t usable_count;  /* the first of the visible ones, whose commands are listed */
-    size_t visible_count; /* of `ids` */
-    struct contact_cursor cursor;
-};
-
-static void destroy_listing(void *kept)
-{
-    struct listing *listing = kept;
-    for (size_t i = 0; i < APPS_MAX; i++) {
-        buf_finish(&listing->apps[i].record);
-    }
-    free(listing);
-}
-
-static int load_apps(struct chat *chat, struct listing *listing)
-{
-    const struct record_key prefix = RECORD_PREFIX(app_record);
-    struct record_key key = {0};
-    struct buf memory = {0};
-    int rc = 0;
-    while (rc == 0 && listing->count < APPS_MAX) {
-        struct listed_app *listed = &listing->apps[listing->count];
-        struct account account = {0};
-        rc = chat_next_record(chat, &prefix, &key, &listed->record);
-        rc = rc == 0 ? RECORD_DECODE(app_record, buf_bytes(&listed->record), &listed->app) : rc;
-        if (rc != 0) {
-            continue;
-        }
-        const struct bytes id = {key.data + prefix.size, key.size - prefix.size};
-        rc = account_is_id(id) ? CHAT_READ(chat, &memory, &account, account_record, id)
-                               : ERR_CORRUPT;
-        if (rc == 0 && (account.flags & (ACCOUNT_IS_BOT | ACCOUNT_IS_DISABLED)) == ACCOUNT_IS_BOT) {
-            memcpy(listed->id, id.data, id.size);
-            listing->ids[listing->count++] = listed->id;
-        }
-    }
-    buf_finish(&memory);
-    return rc == ERR_NOT_FOUND ? 0 : rc;
-}
-
-static void respond_list(struct work *work, const struct listing *listing)
+static void respond_list(struct work *work, const struct app_listing *listing)
 {
     const Raftogram__V1__ListCommandsRequest *request = (const void *)work->call->request;
     Raftogram__V1__AppList apps = RAFTOGRAM__V1__APP_LIST__INIT;
@@ -255,33 +202,6 @@ static void respond_list(struct work *work, const struct listing *listing)
     free(rows);
 }
 
-/* A guest sees the bots that they can find: those in their own channels. A direct channel gives no
- * commands (guests_may_command()), so the first pass skips those. */
-static void choose_visible(struct reader_job *job, struct reader *reader)
-{
-    struct work *work = CONTAINER_OF(job, struct work, job);
-    struct listing *listing = work->kept;
-    int rc = 0;
-    if (principal_is_guest(work->call->caller.principal)) {
-        rc = contacts_find(work, &listing->cursor, listing->ids, listing->count,
-                           &listing->visible_count);
-    } else {
-        listing->visible_count = listing->count;
-    }
-    if (rc == 0 && listing->cursor.skips_direct) {
-        listing->usable_count = listing->visible_count;
-        listing->cursor = (struct contact_cursor){0};
-        rc = listing->visible_count < listing->count ? ERR_BUSY : 0;
-    }
-    if (rc == ERR_BUSY) {
-        work_post(work, choose_visible);
-    } else if (rc != 0) {
-        work_finish_with_error(work, rc);
-    } else {
-        respond_list(work, listing);
-    }
-}
-
 static bool list_prepare(struct work *work)
 {
     work->request.kind = NODE_REQUEST_READ;
@@ -290,19 +210,7 @@ static bool list_prepare(struct work *work)
 
 static void list_read(struct work *work)
 {
-    struct listing *listing = calloc(1, sizeof(*listing));
-    if (listing == NULL) {
-        work_finish_with_error(work, ERR_NOMEM);
-        return;
-    }
-    listing->cursor.skips_direct = true;
-    work_keep(work, listing, destroy_listing);
-    const int rc = load_apps(work->dispatch->chat, listing);
-    if (rc != 0) {
-        work_finish_with_error(work, rc);
-    } else {
-        choose_visible(&work->job, NULL);
-    }
+    app_listing_load(work, respond_list);
 }
 
 const struct method_row apps_command_methods[] = {

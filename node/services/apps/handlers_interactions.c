@@ -7,11 +7,13 @@
 #include "chat/apps/interaction.h"
 #include "dispatch/access/sender_claims.h"
 #include "services/apps/apps.h"
+#include "services/apps/interactions.h"
 #include "services/guests/guests.h"
 
 #include <string.h>
 
-static bool check_common(struct work *work, const char *channel_id, const char *client_message_id)
+bool interactions_check_request(struct work *work, const char *channel_id,
+                                const char *client_message_id)
 {
     if (work->call->caller.principal == NULL) {
         dispatch_status_set(&work->call->status, DISPATCH_FAILED_PRECONDITION, "AUTH_REQUIRED",
@@ -20,28 +22,40 @@ static bool check_common(struct work *work, const char *channel_id, const char *
         return false;
     }
     const struct command message = {.kind = COMMAND_SEND_MESSAGE,
-                                    .channel_id = bytes_of_text(channel_id),
+                                    .channel_id =
+                                        bytes_of_text(channel_id != NULL ? channel_id : "-"),
                                     .client_message_id = bytes_of_text(client_message_id)};
     return work_refuse_command(work, &message);
 }
 
-static bool prepare(struct work *work, struct interaction interaction)
+void interactions_complete(struct work *work, struct interaction *interaction,
+                           char id[PRIVATE_ID_BYTES + 1])
+{
+    uint8_t random[PRIVATE_ID_RANDOM_BYTES];
+    random_bytes(random, sizeof(random));
+    memcpy(id, PRIVATE_ID_PREFIX, sizeof(PRIVATE_ID_PREFIX));
+    hex_write(random, sizeof(random), id + strlen(PRIVATE_ID_PREFIX));
+    if (interaction->channel_id.size > 0) {
+        interaction->reach = (uint8_t)claims_pack(sender_claims_on(work, interaction->channel_id));
+    }
+    interaction->user_id = bytes_of_text(work->call->caller.principal->subject);
+    interaction->new_id = (struct bytes){id, PRIVATE_ID_BYTES};
+}
+
+bool interactions_prepare(struct work *work, struct interaction interaction)
 {
     enum { ROWS = 4 };
-    uint8_t random[PRIVATE_ID_RANDOM_BYTES];
-    char id[PRIVATE_ID_BYTES + 1] = PRIVATE_ID_PREFIX;
-    random_bytes(random, sizeof(random));
-    hex_write(random, sizeof(random), id + strlen(PRIVATE_ID_PREFIX));
-    interaction.reach = (uint8_t)claims_pack(sender_claims_on(work, interaction.channel_id));
-    interaction.user_id = bytes_of_text(work->call->caller.principal->subject);
-    interaction.new_id = bytes_of_text(id);
+    char id[PRIVATE_ID_BYTES + 1];
+    interactions_complete(work, &interaction, id);
+    const bool is_plain = interaction.type == INTERACTION_PLAIN && interaction.thread_sequence == 0;
     struct buf value = {0};
-    interaction_encode(&interaction, &value);
-    struct command command = {.kind = COMMAND_INTERACTION, .value = buf_bytes(&value)};
+    (is_plain ? interaction_encode : app_event_encode)(&interaction, &value);
+    struct command command = {.kind = is_plain ? COMMAND_INTERACTION : COMMAND_APP_EVENT,
+                              .value = buf_bytes(&value)};
     work_name_sender(work, &command);
     work->request.may_repeat = interaction.client_message_id.size > 0;
     work->expected_rows = ROWS;
-    if (interaction.command.size > 0) {
+    if (interaction.command.size > 0 || interaction.bot_id.size > 0) {
         contacts_expect_search(work);
     }
     bool is_prepared = false;
@@ -54,6 +68,14 @@ static bool prepare(struct work *work, struct interaction interaction)
     return is_prepared;
 }
 
+/* 0.2.0 serves the command without its thread, so the thread must not raise the format. */
+static bool keeps_threads(const struct work *work)
+{
+    struct store_meta meta;
+    chat_get_meta(work->dispatch->chat, &meta);
+    return meta.command_format >= COMMAND_RESTRICTIONS_FORMAT;
+}
+
 static bool run_command_prepare(struct work *work)
 {
     const Raftogram__V1__RunCommandRequest *request = (const void *)work->call->request;
@@ -61,9 +83,10 @@ static bool run_command_prepare(struct work *work)
         .channel_id = bytes_of_text(request->channel_id),
         .command = bytes_of_text(request->name),
         .text = bytes_of_text(request->text),
+        .thread_sequence = keeps_threads(work) ? request->thread_sequence : 0,
         .client_message_id = bytes_of_text(request->client_message_id),
     };
-    if (!check_common(work, request->channel_id, request->client_message_id)) {
+    if (!interactions_check_request(work, request->channel_id, request->client_message_id)) {
         return false;
     }
     if (!app_is_command_name(interaction.command)) {
@@ -78,7 +101,7 @@ static bool run_command_prepare(struct work *work)
             work, "PAYLOAD_TOO_LARGE",
             "text must be at most 16 KiB, and within limits.max_payload_bytes");
     }
-    return prepare(work, interaction);
+    return interactions_prepare(work, interaction);
 }
 
 static bool press_button_prepare(struct work *work)
@@ -90,7 +113,7 @@ static bool press_button_prepare(struct work *work)
         .action_id = bytes_of_text(request->action_id),
         .client_message_id = bytes_of_text(request->client_message_id),
     };
-    if (!check_common(work, request->channel_id, request->client_message_id)) {
+    if (!interactions_check_request(work, request->channel_id, request->client_message_id)) {
         return false;
     }
     if (interaction.sequence == 0) {
@@ -99,10 +122,10 @@ static bool press_button_prepare(struct work *work)
     if (!extras_is_action_id(interaction.action_id)) {
         return work_refuse_field(work, "INVALID_FIELD", "action_id must have 1 to 255 characters");
     }
-    return prepare(work, interaction);
+    return interactions_prepare(work, interaction);
 }
 
-static void respond(struct work *work)
+void interactions_respond(struct work *work)
 {
     if (work_refuse_result(work)) {
         return;
@@ -118,24 +141,42 @@ static void respond(struct work *work)
     dispatch_finish_work(work, &response.base);
 }
 
+static enum dispatch_method_id method_of(const struct interaction *interaction)
+{
+    switch (interaction->type) {
+    case INTERACTION_PLAIN:
+        return interaction->command.size > 0 ? DISPATCH_RUN_COMMAND : DISPATCH_PRESS_BUTTON;
+    case INTERACTION_ELEMENT:
+        return DISPATCH_USE_ELEMENT;
+    case INTERACTION_SHORTCUT:
+    case INTERACTION_MESSAGE_SHORTCUT:
+        return DISPATCH_RUN_SHORTCUT;
+    case INTERACTION_ASSISTANT_THREAD:
+        return DISPATCH_START_ASSISTANT_THREAD;
+    default:
+        return DISPATCH_OPEN_HOME;
+    }
+}
+
 /* The method decides the permission, so it must be the one for this kind of interaction. */
 enum node_outcome apps_check_interaction(const struct leader_check *leader,
                                          const struct command *command)
 {
     struct interaction interaction;
-    if (interaction_decode(command->value, &interaction) != 0 ||
+    if (interaction_of_command(command, &interaction) != 0 ||
         !leader_check_is_caller(leader, interaction.user_id) ||
-        leader->method->id !=
-            (interaction.command.size > 0 ? DISPATCH_RUN_COMMAND : DISPATCH_PRESS_BUTTON)) {
+        leader->method->id != method_of(&interaction)) {
         return NODE_FORBIDDEN;
     }
-    return leader_check_claims(leader, interaction.channel_id, claims_unpack(interaction.reach));
+    return interaction.channel_id.size == 0 ? NODE_OK
+                                            : leader_check_claims(leader, interaction.channel_id,
+                                                                  claims_unpack(interaction.reach));
 }
 
 const struct method_row apps_interaction_methods[] = {
-    METHOD(RUN_COMMAND, "RunCommand", AUTH_SEND, METHOD_WRITES, run_command_prepare, respond,
-           .action = CHANNEL_WRITE),
-    METHOD(PRESS_BUTTON, "PressButton", AUTH_READ, METHOD_WRITES, press_button_prepare, respond,
-           .action = CHANNEL_READ),
+    METHOD(RUN_COMMAND, "RunCommand", AUTH_SEND, METHOD_WRITES, run_command_prepare,
+           interactions_respond, .action = CHANNEL_WRITE),
+    METHOD(PRESS_BUTTON, "PressButton", AUTH_READ, METHOD_WRITES, press_button_prepare,
+           interactions_respond, .action = CHANNEL_READ),
     {0},
 };

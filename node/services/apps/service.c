@@ -10,6 +10,7 @@ extern const struct method_row apps_interaction_methods[];
 static const struct command_rule rules[] = {
     {COMMAND_APPS, .check = apps_check_change},
     {COMMAND_INTERACTION, .check = apps_check_interaction},
+    {COMMAND_APP_EVENT, .check = apps_check_interaction},
     {0},
 };
 

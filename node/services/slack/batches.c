@@ -1,6 +1,7 @@
 /* Decides which entries of a channel are events for a bot, and collects what describes them. */
 #include "base/errors.h"
 #include "base/unconst.h"
+#include "chat/apps/interaction.h"
 #include "chat/messages/content.h"
 #include "chat/messages/records.h"
 #include "dispatch/subscriptions/channel_rows.h"
@@ -95,6 +96,9 @@ static int find_interaction(const struct reading *reading, struct candidate *can
     }
     candidate->interaction = extras.interaction;
     candidate->type = extras.interaction.sequence == 0 ? SLACK_EVENT_COMMAND : SLACK_EVENT_PRESS;
+    if (interaction_type_of(extras.interaction.type) > INTERACTION_ELEMENT) {
+        candidate->type = SLACK_EVENT_TYPED;
+    }
     return 0;
 }
 

@@ -18,7 +18,8 @@ enum slack_event_type {
     SLACK_EVENT_REMOVED_REACTION,
     SLACK_EVENT_MENTION,
     SLACK_EVENT_COMMAND,
-    SLACK_EVENT_PRESS,
+    SLACK_EVENT_PRESS, /* also the use of an element of a message */
+    SLACK_EVENT_TYPED, /* any other interaction with a type */
 };
 
 /* Names one of a bot's events, on every node. */

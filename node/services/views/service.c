@@ -3,8 +3,6 @@
 #include "services/views/views.h"
 
 static const struct method_row methods[] = {
-    METHOD(RUN_SHORTCUT, "RunShortcut", ANY_CALLER, 0, work_refuse_unary, work_finish_with_outcome),
-    METHOD(OPEN_HOME, "OpenHome", ANY_CALLER, 0, work_refuse_unary, work_finish_with_outcome),
     METHOD(SET_VIEW, "SetView", ANY_CALLER, 0, work_refuse_unary, work_finish_with_outcome),
     METHOD(GET_VIEWS, "GetViews", ANY_CALLER, 0, work_refuse_unary, work_finish_with_outcome),
     METHOD(USE_VIEW, "UseView", ANY_CALLER, 0, work_refuse_unary, work_finish_with_outcome),

@@ -1,0 +1,54 @@
+/* What an app offers beside its commands: shortcuts, a Home, and being an assistant. */
+#ifndef RAFTOGRAM_CHAT_APP_FEATURES_FEATURES_H
+#define RAFTOGRAM_CHAT_APP_FEATURES_FEATURES_H
+
+#include "chat/accounts/account.h"
+
+#define APP_SHORTCUTS_MAX 20
+#define APP_PROMPTS_MAX 4
+#define APP_FEATURES_BYTES_MAX 8192 /* of one app's texts, which is its share of ListApps */
+/* An app is told of so many openings of a tab by one person at once, then of one in each period. */
+#define APP_OPENINGS_BURST 30
+#define APP_OPENING_PERIOD_MS (UINT64_C(5) * 60 * 1000)
+
+/* The lists are as in account.h. */
+struct app_features {
+    uint64_t has_home;
+    uint64_t is_assistant;
+    struct bytes description;
+    struct bytes shortcuts; /* of each: "global" or "message", callback id, name, description */
+    struct bytes prompts;   /* of each: title, message */
+};
+RECORD_TYPE(app_features_record, struct app_features, struct bytes bot_id);
+
+/* The texts are terminated. */
+struct app_shortcut {
+    bool is_for_message;
+    struct bytes callback_id;
+    struct bytes name;
+    struct bytes description;
+};
+void app_shortcut_add(struct buf *list, const struct app_shortcut *shortcut);
+/* Takes the next one from the front of a list. Returns false at the end. */
+bool app_shortcut_next(struct bytes *list, struct app_shortcut *out);
+bool app_features_are_valid(const struct app_features *features);
+
+struct app_openings {
+    uint64_t sequence;    /* of the latest that was stored */
+    uint64_t refilled_ms; /* when the whole burst is available again */
+};
+/* `life` is that of the direct channel, and `type` an enum interaction_type. */
+RECORD_TYPE(app_openings_record, struct app_openings, uint64_t life, const uint8_t *subject,
+            uint64_t type);
+
+/* The value of a COMMAND_APP_FEATURES. */
+struct features_change {
+    struct bytes bot_id;
+    uint64_t is_by_admin; /* otherwise by the bot, which must be an app already */
+    struct app_features features;
+};
+void features_change_encode(const struct features_change *change, struct buf *out);
+/* Errors: ERR_CORRUPT. */
+int features_change_decode(struct bytes value, struct features_change *out);
+
+#endif

@@ -1,0 +1,224 @@
+/* SetAppFeatures and ListApps. */
+#include "base/errors.h"
+#include "base/unconst.h"
+#include "chat/app_features/features.h"
+#include "chat/apps/extras.h"
+#include "chat/records/record_queries.h"
+#include "raftogram/v1/apps.pb-c.h"
+#include "services/accounts/accounts.h"
+#include "services/apps/listing.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- SetAppFeatures ---- */
+
+/* These two return NULL, or one line that says why the request is refused. */
+static const char *list_shortcuts(const Raftogram__V1__AppFeatures *given, struct buf *out)
+{
+    if (given->n_shortcuts > APP_SHORTCUTS_MAX) {
+        return "an app has at most 20 shortcuts";
+    }
+    for (size_t i = 0; i < given->n_shortcuts; i++) {
+        const Raftogram__V1__Shortcut *row = given->shortcuts[i];
+        const struct app_shortcut shortcut = {
+            row->is_for_message != 0, bytes_of_text(row->callback_id), bytes_of_text(row->name),
+            bytes_of_text(row->description)};
+        if (!extras_is_action_id(shortcut.callback_id) || !auth_is_subject(shortcut.name)) {
+            return "shortcuts: each needs a callback_id of up to 255 characters, and a name of up "
+                   "to 256 bytes without control characters";
+        }
+        app_shortcut_add(out, &shortcut);
+    }
+    return NULL;
+}
+
+static const char *list_prompts(const Raftogram__V1__AppFeatures *given, struct buf *out)
+{
+    if (given->n_prompts > APP_PROMPTS_MAX) {
+        return "an app has at most 4 prompts";
+    }
+    for (size_t i = 0; i < given->n_prompts; i++) {
+        if (given->prompts[i]->title[0] == '\0' || given->prompts[i]->message[0] == '\0') {
+            return "prompts: each needs a title and a message";
+        }
+        account_list_add(out, bytes_of_text(given->prompts[i]->title));
+        account_list_add(out, bytes_of_text(given->prompts[i]->message));
+    }
+    return NULL;
+}
+
+static const char *encode_change(struct features_change change,
+                                 const Raftogram__V1__AppFeatures *given, struct buf *out)
+{
+    struct buf shortcuts = {0};
+    struct buf prompts = {0};
+    const char *error = list_shortcuts(given, &shortcuts);
+    if (error == NULL) {
+        error = list_prompts(given, &prompts);
+    }
+    change.features = (struct app_features){given->has_home != 0, given->is_assistant != 0,
+                                            bytes_of_text(given->description),
+                                            buf_bytes(&shortcuts), buf_bytes(&prompts)};
+    if (buf_failed(&shortcuts) || buf_failed(&prompts)) {
+        out->failed = true;
+    } else if (error == NULL && !app_features_are_valid(&change.features)) {
+        error = "features: the texts must be at most 8 KiB together";
+    } else if (error == NULL) {
+        features_change_encode(&change, out);
+    }
+    buf_finish(&prompts);
+    buf_finish(&shortcuts);
+    return error;
+}
+
+static bool set_prepare(struct work *work)
+{
+    static const Raftogram__V1__AppFeatures none = RAFTOGRAM__V1__APP_FEATURES__INIT;
+    const Raftogram__V1__SetAppFeaturesRequest *request = (const void *)work->call->request;
+    if (!accounts_check_enabled(work)) {
+        return false;
+    }
+    const struct dispatch_caller *caller = &work->call->caller;
+    const struct bytes subject = bytes_of_text(caller->principal->subject);
+    struct features_change change = {
+        .bot_id = request->bot_id[0] != '\0' ? bytes_of_text(request->bot_id) : subject};
+    if (!account_is_id(change.bot_id)) {
+        return work_refuse_field(work, "INVALID_FIELD", "bot_id must be the id of a bot");
+    }
+    work->further_right = bytes_equal(change.bot_id, subject) ? 0 : AUTH_USERS;
+    change.is_by_admin = work->further_right != 0 ||
+                         access_is_granted(work->dispatch, caller, AUTH_USERS, (struct bytes){0});
+    struct buf value = {0};
+    const char *error =
+        encode_change(change, request->features != NULL ? request->features : &none, &value);
+    const struct command command = {.kind = COMMAND_APP_FEATURES, .value = buf_bytes(&value)};
+    work->command.failed |= buf_failed(&value);
+    const bool is_prepared = error == NULL ? work_prepare_command(work, &command)
+                                           : work_refuse_field(work, "INVALID_FIELD", error);
+    buf_finish(&value);
+    return is_prepared;
+}
+
+static void set_applied(struct work *work)
+{
+    if (!work_refuse_result(work)) {
+        Raftogram__V1__SetAppFeaturesResponse response =
+            RAFTOGRAM__V1__SET_APP_FEATURES_RESPONSE__INIT;
+        dispatch_finish_work(work, &response.base);
+    }
+}
+
+static bool set_event(const struct command *command, struct admin_event *out)
+{
+    struct features_change change;
+    if (command->kind != COMMAND_APP_FEATURES ||
+        features_change_decode(command->value, &change) != 0) {
+        return false;
+    }
+    out->target = change.bot_id;
+    return true;
+}
+
+/* ---- ListApps ---- */
+
+struct app_row {
+    Raftogram__V1__App app;
+    Raftogram__V1__AppFeatures features;
+    Raftogram__V1__Shortcut shortcuts[APP_SHORTCUTS_MAX];
+    Raftogram__V1__Shortcut *shortcut_list[APP_SHORTCUTS_MAX];
+    Raftogram__V1__SuggestedPrompt prompts[APP_PROMPTS_MAX];
+    Raftogram__V1__SuggestedPrompt *prompt_list[APP_PROMPTS_MAX];
+    struct buf record;
+    struct buf description;
+};
+
+static int load_row(struct chat *chat, char *bot_id, struct app_row *row)
+{
+    struct app_features stored;
+    const int rc =
+        CHAT_READ(chat, &row->record, &stored, app_features_record, bytes_of_text(bot_id));
+    if (rc != 0) {
+        return rc;
+    }
+    Raftogram__V1__AppFeatures *features = &row->features;
+    raftogram__v1__app__init(&row->app);
+    raftogram__v1__app_features__init(features);
+    row->app.bot_id = bot_id;
+    row->app.features = features;
+    features->has_home = stored.has_home != 0;
+    features->is_assistant = stored.is_assistant != 0;
+    account_list_add(&row->description, stored.description);
+    features->description = (char *)row->description.data;
+    features->shortcuts = row->shortcut_list;
+    features->prompts = row->prompt_list;
+    for (struct app_shortcut each; app_shortcut_next(&stored.shortcuts, &each);) {
+        Raftogram__V1__Shortcut *shortcut = &row->shortcuts[features->n_shortcuts];
+        raftogram__v1__shortcut__init(shortcut);
+        shortcut->callback_id = unconst(each.callback_id.data);
+        shortcut->name = unconst(each.name.data);
+        shortcut->description = unconst(each.description.data);
+        shortcut->is_for_message = each.is_for_message;
+        features->shortcuts[features->n_shortcuts++] = shortcut;
+    }
+    for (struct bytes title, message; account_list_next(&stored.prompts, &title) &&
+                                      account_list_next(&stored.prompts, &message);) {
+        Raftogram__V1__SuggestedPrompt *prompt = &row->prompts[features->n_prompts];
+        raftogram__v1__suggested_prompt__init(prompt);
+        prompt->title = unconst(title.data);
+        prompt->message = unconst(message.data);
+        features->prompts[features->n_prompts++] = prompt;
+    }
+    return buf_failed(&row->description) ? ERR_NOMEM : 0;
+}
+
+static int compare_ids(const void *a, const void *b)
+{
+    return strcmp((*(const Raftogram__V1__App *const *)a)->bot_id,
+                  (*(const Raftogram__V1__App *const *)b)->bot_id);
+}
+
+static void respond_list(struct work *work, const struct app_listing *listing)
+{
+    Raftogram__V1__App *apps[APPS_MAX];
+    struct app_row *rows = calloc(listing->usable_count + 1, sizeof(*rows));
+    int rc = rows != NULL ? 0 : ERR_NOMEM;
+    size_t count = 0;
+    for (; rc == 0 && count < listing->usable_count; count++) {
+        rc = load_row(work->dispatch->chat, listing->ids[count], &rows[count]);
+        apps[count] = &rows[count].app;
+    }
+    if (rc == 0) {
+        Raftogram__V1__ListAppsResponse response = RAFTOGRAM__V1__LIST_APPS_RESPONSE__INIT;
+        qsort((void *)apps, count, sizeof(void *), compare_ids);
+        response.n_apps = count;
+        response.apps = apps;
+        dispatch_finish_work(work, &response.base);
+    } else {
+        work_finish_with_error(work, rc);
+    }
+    for (size_t i = 0; i < count; i++) {
+        buf_finish(&rows[i].record);
+        buf_finish(&rows[i].description);
+    }
+    free(rows);
+}
+
+static bool list_prepare(struct work *work)
+{
+    work->request.kind = NODE_REQUEST_READ;
+    return accounts_check_enabled(work);
+}
+
+static void list_read(struct work *work)
+{
+    app_listing_load(work, respond_list);
+}
+
+const struct method_row app_features_methods[] = {
+    METHOD(SET_APP_FEATURES, "SetAppFeatures", AUTH_USERS,
+           METHOD_WRITES | METHOD_AUDITED | METHOD_FOR_APPS, set_prepare, set_applied,
+           .event = set_event),
+    METHOD(LIST_APPS, "ListApps", ANY_CALLER, 0, list_prepare, work_finish_with_outcome, list_read),
+    {0},
+};
