@@ -13,19 +13,20 @@ struct slack_id slack_channel_id(const Raftogram__V1__Channel *channel)
     return slack_id((char)(is_pair ? 'D' : channel->is_private ? 'G' : 'C'), channel->channel_id);
 }
 
-struct slack_ts slack_ts(int64_t unix_ms, uint64_t sequence)
+struct slack_ts slack_ts(uint32_t offset, int64_t unix_ms, uint64_t sequence)
 {
     struct slack_ts ts;
     const int64_t second = unix_ms / 1000;
+    sequence += second >= SLACK_TS_MODULUS ? offset : 0;
     (void)snprintf(ts.text, sizeof(ts.text), "%010" PRIu64 ".%06" PRIu64,
                    second >= SLACK_TS_MODULUS ? (uint64_t)second : sequence / SLACK_TS_MODULUS,
                    sequence % SLACK_TS_MODULUS);
     return ts;
 }
 
-struct slack_ts slack_ts_of(const Raftogram__V1__StoredMessage *message)
+struct slack_ts slack_ts_of(uint32_t offset, const Raftogram__V1__StoredMessage *message)
 {
-    return slack_ts(message->timestamp_unix_ms, message->sequence);
+    return slack_ts(offset, message->timestamp_unix_ms, message->sequence);
 }
 
 bool slack_read_ts(const char *text, struct slack_moment *out)
@@ -48,7 +49,8 @@ bool slack_read_ts(const char *text, struct slack_moment *out)
     return *text == '\0';
 }
 
-uint64_t slack_sequence_from(uint64_t first, uint32_t digits)
+uint64_t slack_sequence_from(uint32_t offset, uint64_t first, uint32_t digits)
 {
-    return first + (digits + (SLACK_TS_MODULUS - first % SLACK_TS_MODULUS)) % SLACK_TS_MODULUS;
+    return first +
+           (digits + (SLACK_TS_MODULUS - (first + offset) % SLACK_TS_MODULUS)) % SLACK_TS_MODULUS;
 }

@@ -18,11 +18,12 @@ struct slack_id slack_channel_id(const Raftogram__V1__Channel *channel);
 
 #define SLACK_TS_MODULUS 1000000
 
-/* A message's second, a dot, and the last six digits of its sequence. A message whose time is not
- * known, such as a trimmed root, has 0 for `unix_ms`. The other digits of its sequence then stand
- * for the second, which is less than SLACK_TS_MODULUS. */
-struct slack_ts slack_ts(int64_t unix_ms, uint64_t sequence);
-struct slack_ts slack_ts_of(const Raftogram__V1__StoredMessage *message);
+/* A message's second, a dot, and the last six digits of its sequence plus its channel's offset,
+ * which a place or a batch has. A message whose time is not known, such as a trimmed root, has 0
+ * for `unix_ms`. The other digits of its sequence then stand for the second, which is less than
+ * SLACK_TS_MODULUS, and no offset is added. */
+struct slack_ts slack_ts(uint32_t offset, int64_t unix_ms, uint64_t sequence);
+struct slack_ts slack_ts_of(uint32_t offset, const Raftogram__V1__StoredMessage *message);
 
 struct slack_moment {
     uint64_t second;
@@ -31,7 +32,7 @@ struct slack_moment {
 
 /* Reads any decimal number of seconds, and ignores digits after the sixth. */
 bool slack_read_ts(const char *text, struct slack_moment *out);
-/* Returns the first sequence from `first` on that ends with these digits. */
-uint64_t slack_sequence_from(uint64_t first, uint32_t digits);
+/* Returns the first sequence from `first` on whose ts ends with these digits. */
+uint64_t slack_sequence_from(uint32_t offset, uint64_t first, uint32_t digits);
 
 #endif

@@ -139,9 +139,10 @@ static json_t *version_json(const struct slack_draft *draft, const json_t *chann
         members = slack_merge(members, blocks_json(version, json_object_get(members, "text")));
     }
     if (draft->edit != NULL) {
-        members = slack_merge(members, json_pack("{s{ss,ss}}", "edited", "user",
-                                                 slack_id('U', transcript_writer(version)).text,
-                                                 "ts", slack_ts_of(version).text));
+        members =
+            slack_merge(members, json_pack("{s{ss,ss}}", "edited", "user",
+                                           slack_id('U', transcript_writer(version)).text, "ts",
+                                           slack_ts_of(draft->ts_offset, version).text));
     }
     return members;
 }
@@ -176,7 +177,8 @@ json_t *slack_message_json(const struct slack_draft *draft, const json_t *channe
                            const char *base_url)
 {
     const Raftogram__V1__StoredMessage *message = draft->message;
-    json_t *object = json_pack("{ss,ss}", "type", "message", "ts", slack_ts_of(message).text);
+    json_t *object =
+        json_pack("{ss,ss}", "type", "message", "ts", slack_ts_of(draft->ts_offset, message).text);
     if (message->kind != RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE) {
         return slack_merge(object, membership_json(message));
     }

@@ -10,6 +10,7 @@ struct slack_draft {
     /* These two may be NULL. */
     json_t *reactions; /* Slack's objects, by their names */
     json_t *members;   /* further ones, about its thread and its pin */
+    uint32_t ts_offset;
     bool is_from_bot;
 };
 

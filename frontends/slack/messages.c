@@ -297,7 +297,8 @@ static void find_channels(struct exchange *exchange)
 static void take_root(struct slack_drafts *drafts, uint64_t sequence,
                       const Raftogram__V1__StoredMessage *root)
 {
-    const struct slack_ts ts = slack_ts(root != NULL ? root->timestamp_unix_ms : 0, sequence);
+    const struct slack_ts ts =
+        slack_ts(drafts->items[0].ts_offset, root != NULL ? root->timestamp_unix_ms : 0, sequence);
     const struct slack_id author = slack_id('U', root != NULL ? root->author_id : "");
     for (size_t i = drafts->at; i < drafts->count; i++) {
         struct slack_draft *draft = &drafts->items[i];
@@ -374,8 +375,7 @@ static void on_pins(struct exchange *exchange)
     begin_roots(exchange);
 }
 
-static json_t *thread_json(const Raftogram__V1__StoredMessage *root,
-                           const Raftogram__V1__Thread *thread)
+static json_t *thread_json(const struct slack_draft *root, const Raftogram__V1__Thread *thread)
 {
     json_t *users = json_array();
     for (size_t i = 0; i < thread->n_author_ids; i++) {
@@ -385,11 +385,12 @@ static json_t *thread_json(const Raftogram__V1__StoredMessage *root,
             return NULL;
         }
     }
-    return json_pack("{ss,sI,so,sI,ss,sb}", "thread_ts", slack_ts_of(root).text, "reply_count",
+    return json_pack("{ss,sI,so,sI,ss,sb}", "thread_ts",
+                     slack_ts_of(root->ts_offset, root->message).text, "reply_count",
                      (json_int_t)thread->reply_count, "reply_users", users, "reply_users_count",
                      (json_int_t)thread->n_author_ids, "latest_reply",
-                     slack_ts(thread->last_unix_ms, thread->last_sequence).text, "subscribed",
-                     thread->is_followed);
+                     slack_ts(root->ts_offset, thread->last_unix_ms, thread->last_sequence).text,
+                     "subscribed", thread->is_followed);
 }
 
 static void on_threads(struct exchange *exchange)
@@ -403,7 +404,7 @@ static void on_threads(struct exchange *exchange)
         const Raftogram__V1__Thread *thread = found->threads[i];
         struct slack_draft *draft = find_draft(messages->drafts, thread->root_sequence);
         if (draft != NULL && thread->reply_count > 0) {
-            add_members(messages->drafts, draft, thread_json(draft->message, thread));
+            add_members(messages->drafts, draft, thread_json(draft, thread));
         }
     }
     if (messages->as_of != UINT64_MAX) {
@@ -520,8 +521,9 @@ static void read_related(struct exchange *exchange, const char *page_token)
 
 /* ---- the beginning ---- */
 
-static struct slack_drafts *
-create_drafts(struct exchange *exchange, Raftogram__V1__StoredMessage *const *entries, size_t count)
+static struct slack_drafts *create_drafts(struct exchange *exchange, uint32_t ts_offset,
+                                          Raftogram__V1__StoredMessage *const *entries,
+                                          size_t count)
 {
     struct slack_drafts *drafts = calloc(1, sizeof(*drafts) + count * sizeof(drafts->items[0]));
     if (drafts == NULL) {
@@ -537,6 +539,7 @@ create_drafts(struct exchange *exchange, Raftogram__V1__StoredMessage *const *en
             break;
         }
         drafts->items[drafts->count].message = (Raftogram__V1__StoredMessage *)copy;
+        drafts->items[drafts->count].ts_offset = ts_offset;
         drafts->targets[drafts->target_count++] = entry->sequence;
         size += size_of(entry);
         charge(drafts, ITEM_BYTES + 3 * size_of(entry));
@@ -545,12 +548,13 @@ create_drafts(struct exchange *exchange, Raftogram__V1__StoredMessage *const *en
 }
 
 void slack_describe_messages(struct exchange *exchange, struct slack_messages *messages,
-                             Raftogram__V1__StoredMessage *const *entries, size_t count)
+                             uint32_t ts_offset, Raftogram__V1__StoredMessage *const *entries,
+                             size_t count)
 {
     slack_messages_finish(messages);
     exchange->owner = messages;
-    messages->drafts =
-        create_drafts(exchange, entries, count < SLACK_MESSAGES_MAX ? count : SLACK_MESSAGES_MAX);
+    messages->drafts = create_drafts(exchange, ts_offset, entries,
+                                     count < SLACK_MESSAGES_MAX ? count : SLACK_MESSAGES_MAX);
     if (messages->drafts == NULL || messages->drafts->count == 0) {
         /* A chain never ends inside the function that starts it. */
         lookup_before(exchange, messages->channel->channel_id, 1, 1, end_without_memory);

@@ -29,7 +29,8 @@ struct slack_messages {
 
 /* `entries` are at least one, of the kinds MESSAGE, JOINED and LEFT, and are copied. */
 void slack_describe_messages(struct exchange *exchange, struct slack_messages *messages,
-                             Raftogram__V1__StoredMessage *const *entries, size_t count);
+                             uint32_t ts_offset, Raftogram__V1__StoredMessage *const *entries,
+                             size_t count);
 /* Not while the chain is running. */
 void slack_messages_finish(struct slack_messages *messages);
 

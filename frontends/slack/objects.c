@@ -148,7 +148,6 @@ json_t *slack_user_json(const Raftogram__V1__User *user)
 
 /* ---- conversations ---- */
 
-/* Programs pass a name back behind a "#", where only an id is unique. */
 const char *slack_channel_name(const Raftogram__V1__Channel *channel)
 {
     if (channel->former_case == RAFTOGRAM__V1__CHANNEL__FORMER_FORMER_ID) {

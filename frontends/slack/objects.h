@@ -17,7 +17,8 @@ json_t *slack_conversation_json(const Raftogram__V1__Channel *channel, const cha
  * archived channel, so nobody counts as a member of a public one. */
 bool slack_is_member(const Raftogram__V1__Channel *channel, const char *user_id,
                      const Raftogram__V1__ListChannelsResponse *joined);
-/* The `name` of a conversation. It is a view into the channel. */
+/* The `name` of a conversation unless channel_names.h finds another. It is a view into the channel.
+ */
 const char *slack_channel_name(const Raftogram__V1__Channel *channel);
 /* An event's `channel_type`: "channel", "group", "im" or "mpim". */
 const char *slack_channel_type(const Raftogram__V1__Channel *channel);

@@ -2,6 +2,7 @@
 #include "slack/place.h"
 
 #include "base/unconst.h"
+#include "raftogram/v1/apps.pb-c.h"
 #include "slack/objects.h"
 
 #include <stdio.h>
@@ -54,83 +55,54 @@ void slack_set_no_channel(struct dispatch_status *status)
     *status = (struct dispatch_status){0};
     dispatch_status_set(
         status, DISPATCH_NOT_FOUND, "CHANNEL_NOT_FOUND",
-        "the caller has no channel with this id. A #name works only if it is a public "
-        "channel's id: otherwise pass the id from conversations.list");
+        "the caller has no channel with this id or name. A #name needs exactly one channel that an "
+        "admin has named so, imported, or added the bot to: otherwise pass the id from "
+        "conversations.list");
+}
+
+/* Without the binding, the name is looked up again at its next use. */
+static void on_bound(struct exchange *exchange)
+{
+    succeed(exchange, ((struct slack_place *)exchange->owner)->channel);
 }
 
 /* A bot may be allowed to send where it may not read. The send then decides. */
-static void miss_channel(struct exchange *exchange)
+static void on_found(struct exchange *exchange)
 {
     struct slack_place *place = exchange->owner;
-    if (!place->is_destination || place->name[0] == '\0') {
+    const Raftogram__V1__FindChannelNameResponse *found = exchange->response;
+    if (found == NULL) {
+        exchange_end(exchange);
+        return;
+    }
+    place->is_reserved = found->channel == NULL && found->send_to[0] == '\0';
+    Raftogram__V1__Channel unseen = RAFTOGRAM__V1__CHANNEL__INIT;
+    unseen.channel_id = place->id[0] != '\0' ? place->id : found->send_to;
+    if (found->channel == NULL && (!place->is_destination || unseen.channel_id[0] == '\0')) {
         slack_set_no_channel(&exchange->status);
         exchange_end(exchange);
         return;
     }
-    Raftogram__V1__Channel channel = RAFTOGRAM__V1__CHANNEL__INIT;
-    channel.channel_id = place->id[0] != '\0' ? place->id : place->name;
-    take_channel(exchange, &channel);
-}
-
-/* NULL: the chain has ended. */
-static const Raftogram__V1__ListChannelsResponse *listed(struct exchange *exchange)
-{
-    static const Raftogram__V1__ListChannelsResponse none =
-        RAFTOGRAM__V1__LIST_CHANNELS_RESPONSE__INIT;
-    if (exchange->status.code == DISPATCH_PERMISSION_DENIED ||
-        exchange->status.code == DISPATCH_INVALID_ARGUMENT) {
-        return &none;
-    }
-    const Raftogram__V1__ListChannelsResponse *list = exchange->response;
-    if (list == NULL) {
-        exchange_end(exchange);
-    }
-    return list;
-}
-
-static exchange_step on_listed;
-
-static void look_up_id(struct exchange *exchange, const char *id)
-{
-    Raftogram__V1__ListChannelsRequest list = RAFTOGRAM__V1__LIST_CHANNELS_REQUEST__INIT;
-    list.prefix = unconst(id);
-    list.limit = 1;
-    exchange->channel_id = id;
-    exchange_call(exchange, DISPATCH_LIST_CHANNELS, &list.base, on_listed);
-}
-
-/* A channel that was made private keeps its former id reserved, so that name stays its own. */
-static void on_former(struct exchange *exchange)
-{
-    struct slack_place *place = exchange->owner;
-    if (client_has_reason(&exchange->status, "CHANNEL_MOVED")) {
-        (void)snprintf(place->name, sizeof(place->name), "%s", exchange->status.moved_to);
-        place->has_sign = false;
-        look_up_id(exchange, place->name);
-    } else if (client_is_transient(&exchange->status)) {
-        exchange_end(exchange);
-    } else {
-        miss_channel(exchange);
-    }
-}
-
-/* One of our ids may look like one of Slack's, so both readings are tried. */
-static void on_listed(struct exchange *exchange)
-{
-    struct slack_place *place = exchange->owner;
-    const Raftogram__V1__ListChannelsResponse *list = listed(exchange);
-    if (list == NULL) {
+    const Raftogram__V1__Channel *channel = found->channel != NULL ? found->channel : &unseen;
+    place->channel = (Raftogram__V1__Channel *)client_copy_message(&channel->base);
+    place->ts_offset = found->ts_offset;
+    if (!found->needs_binding || place->is_namesake) {
+        on_bound(exchange);
         return;
     }
-    if (list->n_channels > 0 && strcmp(list->channels[0]->channel_id, exchange->channel_id) == 0) {
-        take_channel(exchange, list->channels[0]);
-    } else if (exchange->channel_id == place->id) {
-        look_up_id(exchange, place->name);
-    } else if (place->has_sign && place->name[0] != '\0') {
-        lookup_before(exchange, place->name, 1, 1, on_former);
-    } else {
-        miss_channel(exchange);
-    }
+    Raftogram__V1__BindChannelNameRequest bind = RAFTOGRAM__V1__BIND_CHANNEL_NAME_REQUEST__INIT;
+    bind.name = place->name;
+    bind.channel_id = found->send_to;
+    exchange_call(exchange, DISPATCH_BIND_CHANNEL_NAME, &bind.base, on_bound);
+}
+
+static void look_up(struct exchange *exchange, const char *id, const char *name,
+                    exchange_step *next)
+{
+    Raftogram__V1__FindChannelNameRequest find = RAFTOGRAM__V1__FIND_CHANNEL_NAME_REQUEST__INIT;
+    find.channel_id = unconst(id);
+    find.name = unconst(name);
+    exchange_call(exchange, DISPATCH_FIND_CHANNEL_NAME, &find.base, next);
 }
 
 static void begin_channel(struct exchange *exchange, struct slack_place *place)
@@ -140,18 +112,15 @@ static void begin_channel(struct exchange *exchange, struct slack_place *place)
     exchange->owner = place;
 }
 
-/* Only ids count. Any member can give a channel any name, at any time, and add a bot to it. So no
- * choice among equal names, not even that of the oldest channel, keeps them from taking its posts.
- */
+/* One of our ids may look like one of Slack's, so both readings are tried. */
 static void find_channel(struct exchange *exchange, struct slack_place *place, const char *text)
 {
-    const bool is_id = slack_read_id(bytes_of_text(text), "CGD", place->id);
-    place->has_sign = text[0] == '#';
-    text += place->has_sign;
-    if ((is_id || strlen(text) <= LOOKUP_ID_BYTES_MAX) && bytes_is_utf8(bytes_of_text(text))) {
+    (void)slack_read_id(bytes_of_text(text), "CGD", place->id);
+    text += text[0] == '#';
+    if (strlen(text) < sizeof(place->name) && bytes_is_utf8(bytes_of_text(text))) {
         (void)snprintf(place->name, sizeof(place->name), "%s", text);
     }
-    look_up_id(exchange, is_id ? place->id : place->name);
+    look_up(exchange, place->id, place->name, on_found);
 }
 
 void slack_find_channel(struct exchange *exchange, struct slack_place *place, const char *text)
@@ -175,8 +144,9 @@ static void search_own(struct exchange *exchange, const char *after_id)
 static void on_own(struct exchange *exchange)
 {
     const struct slack_place *place = exchange->owner;
-    const Raftogram__V1__ListChannelsResponse *list = listed(exchange);
+    const Raftogram__V1__ListChannelsResponse *list = exchange->response;
     if (list == NULL) {
+        exchange_end(exchange);
         return;
     }
     for (size_t i = 0; i < list->n_channels; i++) {
@@ -189,7 +159,7 @@ static void on_own(struct exchange *exchange)
     if (list->has_more && list->n_channels > 0) {
         search_own(exchange, list->channels[list->n_channels - 1]->channel_id);
     } else {
-        miss_channel(exchange);
+        fail(exchange, "CHANNEL_NOT_FOUND");
     }
 }
 
@@ -205,13 +175,16 @@ static void on_namesake_id(struct exchange *exchange)
 void slack_find_namesake(struct exchange *exchange, struct slack_place *place, const char *name)
 {
     exchange_then(exchange, on_namesake_id);
-    slack_find_channel(exchange, place, name);
+    begin_channel(exchange, place);
+    place->is_namesake = true;
+    find_channel(exchange, place, name);
 }
 
 static void on_direct(struct exchange *exchange)
 {
     const Raftogram__V1__OpenDirectResponse *direct = exchange->response;
     if (direct != NULL) {
+        ((struct slack_place *)exchange->owner)->lacks_offset = true;
         take_channel(exchange, direct->channel);
     } else if (client_has_reason(&exchange->status, "USER_NOT_FOUND")) {
         fail(exchange, "CHANNEL_NOT_FOUND");
@@ -338,7 +311,7 @@ static uint64_t guess_trimmed(const struct slack_place *place)
     if (!has_time(place)) {
         return place->sequence < oldest ? place->sequence : 0;
     }
-    const uint64_t next = slack_sequence_from(oldest, place->moment.digits);
+    const uint64_t next = slack_sequence_from(place->ts_offset, oldest, place->moment.digits);
     return place->first == oldest && next > SLACK_TS_MODULUS ? next - SLACK_TS_MODULUS : 0;
 }
 
@@ -381,7 +354,7 @@ static void on_first(struct exchange *exchange)
         return;
     }
     place->first = first != NULL ? first->sequence : PAST_THE_END;
-    place->sequence = slack_sequence_from(place->first, place->moment.digits);
+    place->sequence = slack_sequence_from(place->ts_offset, place->first, place->moment.digits);
     if (!is_of_second(place, first)) {
         miss_message(exchange);
     } else if (place->sequence == place->first) {
@@ -391,6 +364,30 @@ static void on_first(struct exchange *exchange)
     }
 }
 
+static void read_moment(struct exchange *exchange)
+{
+    const struct slack_place *place = exchange->owner;
+    if (has_time(place)) {
+        read_from_second(exchange, place->moment.second, on_first);
+    } else {
+        read_sequence(exchange, place->moment.second * SLACK_TS_MODULUS + place->moment.digits,
+                      on_candidate);
+    }
+}
+
+static void on_offset(struct exchange *exchange)
+{
+    struct slack_place *place = exchange->owner;
+    const Raftogram__V1__FindChannelNameResponse *found = exchange->response;
+    if (found == NULL) {
+        exchange_end(exchange);
+        return;
+    }
+    place->ts_offset = found->ts_offset;
+    place->lacks_offset = false;
+    read_moment(exchange);
+}
+
 /* A malformed ts reads as the sequence 0, so an absent channel is still reported as such. */
 static void find_message(struct exchange *exchange, struct slack_place *place, const char *ts)
 {
@@ -398,12 +395,26 @@ static void find_message(struct exchange *exchange, struct slack_place *place, c
     exchange->owner = place;
     place->moment = (struct slack_moment){0};
     (void)slack_read_ts(ts, &place->moment);
-    if (has_time(place)) {
-        read_from_second(exchange, place->moment.second, on_first);
+    if (place->lacks_offset) {
+        look_up(exchange, place->channel->channel_id, "", on_offset);
     } else {
-        read_sequence(exchange, place->moment.second * SLACK_TS_MODULUS + place->moment.digits,
-                      on_candidate);
+        read_moment(exchange);
     }
+}
+
+void slack_find_ts(struct exchange *exchange, const char *channel_id, uint64_t sequence)
+{
+    Raftogram__V1__FindChannelNameRequest find = RAFTOGRAM__V1__FIND_CHANNEL_NAME_REQUEST__INIT;
+    find.channel_id = unconst(channel_id);
+    find.sequence = exchange->sequence = sequence;
+    exchange_call(exchange, DISPATCH_FIND_CHANNEL_NAME, &find.base, NULL);
+}
+
+struct slack_ts slack_found_ts(const struct exchange *exchange)
+{
+    const Raftogram__V1__FindChannelNameResponse *found = exchange->response;
+    return found != NULL ? slack_ts(found->ts_offset, found->unix_ms, exchange->sequence)
+                         : slack_ts(0, 0, exchange->sequence);
 }
 
 void slack_find_message(struct exchange *exchange, struct slack_place *place, const char *ts)
@@ -444,7 +455,7 @@ static void on_bound_candidate(struct exchange *exchange)
     }
     if (is_of_second(place, entry) && entry->sequence == place->sequence) {
         end_at(exchange, entry->sequence + !place->includes_equal);
-    } else if (place->moment.digits < place->first % SLACK_TS_MODULUS) {
+    } else if (place->moment.digits < (place->first + place->ts_offset) % SLACK_TS_MODULUS) {
         end_at(exchange, place->first);
     } else {
         read_from_second(exchange, place->moment.second + 1, on_next_second);
@@ -460,7 +471,8 @@ static void on_bound_first(struct exchange *exchange)
     }
     place->first = first != NULL ? first->sequence : PAST_THE_END;
     if (is_of_second(place, first)) {
-        read_sequence(exchange, slack_sequence_from(place->first, place->moment.digits),
+        read_sequence(exchange,
+                      slack_sequence_from(place->ts_offset, place->first, place->moment.digits),
                       on_bound_candidate);
     } else {
         end_at(exchange, place->first);

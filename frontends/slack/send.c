@@ -5,6 +5,8 @@
 #include "base/unconst.h"
 #include "slack/content.h"
 
+#define PRIVATE_ANSWER_MARK 'p' /* ends its client message id */
+
 struct sending {
     struct slack_send send;
     slack_step *next;
@@ -35,6 +37,15 @@ bool slack_lacks_attachments(const Raftogram__V1__StoredMessage *message)
     return bytes_has_prefix(bytes_of_text(message->client_message_id), bytes_of_text("slack-"));
 }
 
+bool slack_is_private_answer(const Raftogram__V1__StoredMessage *message)
+{
+    const struct bytes id = bytes_of_text(message->client_message_id);
+    return message->subject_case == RAFTOGRAM__V1__STORED_MESSAGE__SUBJECT_ABOUT_CHANNEL_ID ||
+           (id.size == SLACK_MESSAGE_ID_BYTES - 1 &&
+            (slack_lacks_attachments(message) || bytes_has_prefix(id, bytes_of_text("slack+"))) &&
+            message->client_message_id[id.size - 1] == PRIVATE_ANSWER_MARK);
+}
+
 const char *slack_sent_channel_id(struct slack_call *call)
 {
     const struct sending *sending = slack_state(call, &sending_kind);
@@ -51,6 +62,9 @@ static void submit(struct slack_call *call, const char *channel_id, const char *
         id[strlen("slack")] = '+'; /* see slack_lacks_attachments() */
     }
     sending->channel_id = channel_id;
+    if (send->only_for != NULL) {
+        id[strlen(id) - 1] = PRIVATE_ANSWER_MARK;
+    }
 
     Raftogram__V1__SendMessageRequest request = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
     if (send->kind != RAFTOGRAM__V1__MESSAGE_KIND__DELETE) {

@@ -28,6 +28,9 @@ const char *slack_sent_channel_id(struct slack_call *call);
 #define SLACK_MESSAGE_ID_BYTES (sizeof("slack-") + 32)
 /* The exchange repeats a send after a change of leader, which is safe only with such an id. */
 void slack_new_message_id(char out[SLACK_MESSAGE_ID_BYTES]);
+/* True also for one about the direct channel that has it, which is stored as an ordinary message.
+ */
+bool slack_is_private_answer(const Raftogram__V1__StoredMessage *message);
 /* True if the message's id shows that it was posted here, without `attachments`. */
 bool slack_lacks_attachments(const Raftogram__V1__StoredMessage *message);
 

@@ -10,6 +10,7 @@
 #include "chat/apply_base.h"
 #include "chat/apply_record_access.h"
 #include "chat/attention/apply_attention.h"
+#include "chat/channel_names/apply_names.h"
 #include "chat/command_type.h"
 #include "chat/hub_topics.h"
 #include "chat/messages/apply_kinds.h"
@@ -110,12 +111,14 @@ static int prepare_format(struct chat *chat, unsigned format, uint64_t now_ms)
 {
     struct store_meta *working = &chat->applier.working;
     if (format < COMMAND_RESTRICTIONS_FORMAT ||
-        working->command_format >= COMMAND_RESTRICTIONS_FORMAT ||
-        !atomic_load(&chat->account_changes.has_accounts)) {
+        working->command_format >= COMMAND_RESTRICTIONS_FORMAT) {
         return 0;
     }
     working->command_format = format;
-    const int rc = addresses_build_indexes(chat, now_ms);
+    int rc = atomic_load(&chat->account_changes.has_accounts)
+                 ? addresses_build_indexes(chat, now_ms)
+                 : 0;
+    rc = rc == 0 ? names_begin_offsets(chat) : rc;
     if (rc == 0) {
         apply_settle_changes(chat);
     }

@@ -166,7 +166,7 @@ static void append_head(struct buf *out, const struct command_type *type,
     buf_append_u64(out, (uint64_t)command->timestamp_ms);
     /* Claims bring a creation to a version that has a sender_id, even an empty one. */
     if (command->sender_id.size > 0 || command->mentions.size > 0 ||
-        (type->head == COMMAND_HEAD_CREATOR && command->claims != 0)) {
+        (type->head == COMMAND_HEAD_CREATOR && (command->claims != 0 || command->is_by_admin))) {
         buf_append_u32(out, (uint32_t)command->sender_id.size |
                                 (command->has_reaction_share ? HAS_REACTION_SHARE : 0));
         buf_append(out, command->sender_id.data, command->sender_id.size);

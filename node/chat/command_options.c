@@ -80,6 +80,9 @@ const struct command_option command_options[] = {
            .is_valid = is_reach, .raises_batch = true),
     OPTION(51, "has_rich_extras", has_rich_extras, 1, 12, .kinds = KIND(SEND_MESSAGE),
            .raises_batch = true),
+    OPTION(52, "is_by_admin", is_by_admin, 1, 12,
+           .kinds = KIND(CREATE_CHANNEL) | KIND(UPDATE_CHANNEL) | KIND(CREATE_PRIVATE) |
+                    KIND(ADD_MEMBERS) | KIND(REMOVE_MEMBER) | KIND(CHANGE_JOINS)),
 };
 
 static inline uint64_t get(const struct command *command, const struct command_option *option)

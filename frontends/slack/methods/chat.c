@@ -55,23 +55,14 @@ static bool has_sequence(struct slack_call *call, const char *ts)
 static struct slack_ts target_ts(struct slack_call *call)
 {
     const struct slack_place *place = slack_target(call);
-    return place->message != NULL ? slack_ts_of(place->message) : slack_ts(0, place->sequence);
-}
-
-/* Of the entry that lookup_before() has read. Without one, a ts has the form for an unknown time.
- */
-static struct slack_ts found_ts(const struct slack_call *call, uint64_t sequence)
-{
-    const Raftogram__V1__ReadHistoryResponse *page = call->exchange.response;
-    const bool is_found =
-        page != NULL && page->n_messages == 1 && page->messages[0]->sequence == sequence;
-    return slack_ts(is_found ? page->messages[0]->timestamp_unix_ms : 0, sequence);
+    return place->message != NULL ? slack_ts_of(place->ts_offset, place->message)
+                                  : slack_ts(0, 0, place->sequence);
 }
 
 static void on_read_back(struct slack_call *call)
 {
     struct post *post = post_of(call);
-    post->ts = found_ts(call, post->sequence);
+    post->ts = slack_found_ts(&call->exchange);
     post->dated(call);
 }
 
@@ -85,7 +76,7 @@ static void date_sent(struct slack_call *call, slack_step *next)
     post->dated = next;
     call->next = on_read_back;
     call->may_fail = true;
-    lookup_before(&call->exchange, slack_sent_channel_id(call), post->sequence + 1, 1, NULL);
+    slack_find_ts(&call->exchange, slack_sent_channel_id(call), post->sequence);
 }
 
 static void put_channel(struct slack_call *call)
@@ -183,7 +174,7 @@ static void send_post(struct slack_call *call)
 
 static void on_root_dated(struct slack_call *call)
 {
-    post_of(call)->thread_ts = found_ts(call, slack_target(call)->sequence);
+    post_of(call)->thread_ts = slack_found_ts(&call->exchange);
     send_post(call);
 }
 
@@ -199,7 +190,7 @@ static void on_root(struct slack_call *call)
         return;
     }
     call->next = on_root_dated;
-    lookup_before(&call->exchange, place->channel->channel_id, place->sequence + 1, 1, NULL);
+    slack_find_ts(&call->exchange, place->channel->channel_id, place->sequence);
 }
 
 static void on_destination(struct slack_call *call)

@@ -1,6 +1,8 @@
 /* The conversations methods that are about one channel. history.c has those about its messages. */
 #include "base/unconst.h"
+#include "raftogram/v1/apps.pb-c.h"
 #include "slack/call.h"
+#include "slack/channel_names.h"
 #include "slack/content.h"
 #include "slack/objects.h"
 #include "slack/place.h"
@@ -18,6 +20,7 @@
 
 struct conversation {
     struct slack_place place;
+    struct slack_place namesake;
     struct slack_content topic;
     bool is_member;
     slack_step *then;
@@ -29,6 +32,7 @@ struct conversation {
 static void finish_conversation(void *state)
 {
     slack_place_finish(&((struct conversation *)state)->place);
+    slack_place_finish(&((struct conversation *)state)->namesake);
     slack_content_finish(&((struct conversation *)state)->topic);
 }
 
@@ -79,12 +83,16 @@ static void find(struct slack_call *call, slack_step *then)
     find_named(call, slack_text(call, "channel"), read_joined);
 }
 
-static void end_with(struct slack_call *call, const Raftogram__V1__Channel *channel)
+static json_t *put_channel(struct slack_call *call, const Raftogram__V1__Channel *channel)
 {
     const struct conversation *state = slack_state(call, &kind);
-    (void)slack_put(call, call->result, "channel",
-                    slack_conversation_json(channel, slack_caller_id(call), state->is_member));
-    slack_ok(call);
+    return slack_put(call, call->result, "channel",
+                     slack_conversation_json(channel, slack_caller_id(call), state->is_member));
+}
+
+static void end_with(struct slack_call *call, const Raftogram__V1__Channel *channel)
+{
+    slack_end_with_names(call, slack_hold(call, json_pack("[O]", put_channel(call, channel))));
 }
 
 static void end_with_found(struct slack_call *call)
@@ -216,7 +224,7 @@ static void start_open(struct slack_call *call)
     }
 }
 
-/* ---- create ---- */
+/* ---- create, rename ---- */
 
 static const char *check_name(const char *name)
 {
@@ -233,6 +241,29 @@ static const char *check_name(const char *name)
                                               : NULL;
 }
 
+/* The bot has given the channel the argument `name`, which is to mean that channel for it. A new id
+ * does so by itself. The change has been made, so the call succeeds without the binding too. */
+static void end_with_own(struct slack_call *call, const Raftogram__V1__Channel *channel)
+{
+    const struct conversation *state = slack_state(call, &kind);
+    Raftogram__V1__BindChannelNameRequest bind = RAFTOGRAM__V1__BIND_CHANNEL_NAME_REQUEST__INIT;
+    bind.name = unconst(slack_text(call, "name"));
+    bind.channel_id = channel->channel_id;
+    json_t *conversation = put_channel(call, channel);
+    slack_put_text(call, conversation, "name", bind.name);
+    slack_put_text(call, conversation, "name_normalized", bind.name);
+    if (strcmp(bind.name, bind.channel_id) == 0 && !state->namesake.is_reserved) {
+        slack_ok(call);
+    } else {
+        slack_try(call, DISPATCH_BIND_CHANNEL_NAME, &bind.base, slack_ok);
+    }
+}
+
+static void on_private_created(struct slack_call *call)
+{
+    end_with_own(call, ((const Raftogram__V1__ChannelResponse *)call->exchange.response)->channel);
+}
+
 /* The caller may be allowed to create a channel that it cannot read. */
 static void on_created(struct slack_call *call)
 {
@@ -243,7 +274,7 @@ static void on_created(struct slack_call *call)
     channel.creator_id = unconst(slack_caller_id(call));
     channel.joined_count = 1;
     if (created->created) {
-        end_with(call, &channel);
+        end_with_own(call, &channel);
     } else {
         slack_fail(call, "name_taken", NULL);
     }
@@ -263,7 +294,7 @@ static void create(struct slack_call *call)
         Raftogram__V1__CreatePrivateChannelRequest request =
             RAFTOGRAM__V1__CREATE_PRIVATE_CHANNEL_REQUEST__INIT;
         request.name = name;
-        slack_request(call, DISPATCH_CREATE_PRIVATE_CHANNEL, &request.base, end_with_changed);
+        slack_request(call, DISPATCH_CREATE_PRIVATE_CHANNEL, &request.base, on_private_created);
     } else {
         Raftogram__V1__CreateChannelRequest request = RAFTOGRAM__V1__CREATE_CHANNEL_REQUEST__INIT;
         request.channel_id = request.name = name;
@@ -271,7 +302,7 @@ static void create(struct slack_call *call)
     }
 }
 
-static void start_create(struct slack_call *call)
+static void find_namesake(struct slack_call *call, slack_step *next)
 {
     const char *error = check_name(slack_text(call, "name"));
     if (error != NULL) {
@@ -283,9 +314,52 @@ static void start_create(struct slack_call *call)
         slack_ok(call);
         return;
     }
-    call->next = create;
+    call->next = next;
     call->may_fail = true;
-    slack_find_namesake(&call->exchange, &state->place, slack_text(call, "name"));
+    slack_find_namesake(&call->exchange, &state->namesake, slack_text(call, "name"));
+}
+
+static void start_create(struct slack_call *call)
+{
+    find_namesake(call, create);
+}
+
+static void on_renamed(struct slack_call *call)
+{
+    const Raftogram__V1__UpdateChannelResponse *updated = call->exchange.response;
+    end_with_own(call, updated->channel);
+}
+
+static void rename_channel(struct slack_call *call)
+{
+    const struct conversation *state = slack_state(call, &kind);
+    const Raftogram__V1__Channel *namesake = state->namesake.channel;
+    Raftogram__V1__UpdateChannelRequest request = RAFTOGRAM__V1__UPDATE_CHANNEL_REQUEST__INIT;
+    request.channel_id = state->place.channel->channel_id;
+    request.name = unconst(slack_text(call, "name"));
+    if (namesake == NULL && call->exchange.status.code != DISPATCH_NOT_FOUND) {
+        slack_fail_status(call);
+    } else if (namesake != NULL && strcmp(namesake->channel_id, request.channel_id) != 0) {
+        slack_fail(call, "name_taken", NULL);
+    } else {
+        slack_request(call, DISPATCH_UPDATE_CHANNEL, &request.base, on_renamed);
+    }
+}
+
+static void check_renamed(struct slack_call *call)
+{
+    if (channel_of(call)->is_direct) {
+        slack_fail(call, "method_not_supported_for_channel_type", NULL);
+    } else if (channel_of(call)->is_archived) {
+        slack_fail(call, "is_archived", NULL);
+    } else {
+        find_namesake(call, rename_channel);
+    }
+}
+
+static void start_rename(struct slack_call *call)
+{
+    find(call, check_renamed);
 }
 
 /* ---- join, leave, invite ---- */
@@ -408,7 +482,7 @@ static void start_invite(struct slack_call *call)
     find(call, invite);
 }
 
-/* ---- setTopic, archive ---- */
+/* ---- setTopic, archive, unarchive ---- */
 
 static void read_topic(struct slack_call *call)
 {
@@ -451,9 +525,9 @@ static void archive(struct slack_call *call)
 {
     Raftogram__V1__ArchiveChannelRequest request = RAFTOGRAM__V1__ARCHIVE_CHANNEL_REQUEST__INIT;
     request.channel_id = channel_of(call)->channel_id;
-    request.is_archived = true;
-    if (channel_of(call)->is_archived) {
-        slack_fail(call, "already_archived", NULL);
+    request.is_archived = strcmp(call->method->name, "conversations.archive") == 0;
+    if (channel_of(call)->is_archived == request.is_archived) {
+        slack_fail(call, request.is_archived ? "already_archived" : "not_archived", NULL);
     } else {
         slack_request(call, DISPATCH_ARCHIVE_CHANNEL, &request.base, slack_ok);
     }
@@ -463,6 +537,8 @@ static void start_archive(struct slack_call *call)
 {
     find_named(call, slack_text(call, "channel"), archive);
 }
+
+static const struct slack_error rename_errors[] = {{"FORBIDDEN", "not_authorized"}, {0}};
 
 const struct slack_method slack_conversations_methods[] = {
     {.name = "conversations.info", .start = start_info, .required = {"channel"}},
@@ -474,5 +550,10 @@ const struct slack_method slack_conversations_methods[] = {
     {.name = "conversations.invite", .start = start_invite, .required = {"channel"}},
     {.name = "conversations.setTopic", .start = start_set_topic, .required = {"channel"}},
     {.name = "conversations.archive", .start = start_archive, .required = {"channel"}},
+    {.name = "conversations.unarchive", .start = start_archive, .required = {"channel"}},
+    {.name = "conversations.rename",
+     .start = start_rename,
+     .required = {"channel"},
+     .errors = rename_errors},
     {0},
 };

@@ -6,6 +6,7 @@
 #include "slack/messages.h"
 #include "slack/objects.h"
 #include "slack/place.h"
+#include "slack/send.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -17,6 +18,7 @@
 #define PAGE_BYTES_MAX (1u << 20) /* likewise */
 #define NO_END ((uint64_t)INT64_MAX)
 #define CURSOR_DIGITS_MAX 18
+#define FORWARD_MARK "+" /* begins such a cursor */
 
 struct history {
     struct slack_place place;
@@ -27,6 +29,9 @@ struct history {
     uint64_t cursor;
     size_t limit;
     unsigned read_count;
+    /* As in Slack, with `oldest` alone a channel's pages begin there. Each is still newest first.
+     */
+    bool is_forward;
     bool is_done; /* no further entry is needed */
     bool has_more;
     size_t size_bytes;
@@ -54,7 +59,8 @@ static void end_page(struct slack_call *call)
     const json_t *described = history->messages.list;
     const size_t count = json_array_size(described);
     json_t *list = slack_put(call, call->result, "messages", json_array());
-    for (size_t i = 0; i < count; i++) {
+    for (size_t k = 0; k < count; k++) {
+        const size_t i = history->is_forward ? count - 1 - k : k;
         json_t *message = json_array_get(described, i);
         if (json_object_get(message, "hidden") == NULL ||
             json_object_get(message, "reply_count") != NULL) {
@@ -69,7 +75,8 @@ static void end_page(struct slack_call *call)
         history->cursor = history->entries[count - 1]->sequence;
     }
     char cursor[32];
-    (void)snprintf(cursor, sizeof(cursor), "%" PRIu64, history->cursor);
+    (void)snprintf(cursor, sizeof(cursor), "%s%" PRIu64, history->is_forward ? FORWARD_MARK : "",
+                   history->cursor);
     (void)slack_put(call, call->result, "has_more", json_boolean(history->has_more));
     slack_put_cursor(call, history->has_more ? cursor : "");
     slack_ok(call);
@@ -89,7 +96,8 @@ static void describe(struct slack_call *call)
     history->messages.channel = history->place.channel;
     history->messages.as_of = UINT64_MAX;
     call->next = end_page;
-    slack_describe_messages(&call->exchange, &history->messages, history->entries, history->count);
+    slack_describe_messages(&call->exchange, &history->messages, history->place.ts_offset,
+                            history->entries, history->count);
 }
 
 static void add(struct slack_call *call, struct history *history,
@@ -105,9 +113,16 @@ static void add(struct slack_call *call, struct history *history,
     }
 }
 
+static bool is_aside(const Raftogram__V1__StoredMessage *entry)
+{
+    return entry->cause_case == RAFTOGRAM__V1__STORED_MESSAGE__CAUSE_INTERACTION ||
+           slack_is_private_answer(entry);
+}
+
 static void take(struct slack_call *call, const Raftogram__V1__StoredMessage *entry, bool is_shown)
 {
     struct history *history = slack_state(call, &kind);
+    is_shown = is_shown && !is_aside(entry);
     if (entry->sequence < history->first || entry->sequence >= history->end) {
         history->is_done = true;
     } else if (is_shown &&
@@ -126,6 +141,12 @@ static uint32_t count_read(struct history *history)
 {
     const size_t wanted = history->read_count++ == 0 ? 2 * history->limit + 8 : READ_MAX;
     return (uint32_t)(wanted < READ_MAX ? wanted : READ_MAX);
+}
+
+/* A read after a trimmed message would fail. */
+static uint64_t after_cursor(const struct history *history)
+{
+    return history->cursor >= history->place.channel->first_sequence ? history->cursor : 0;
 }
 
 static void go_on(struct slack_call *call, bool has_more, slack_step *read)
@@ -167,15 +188,17 @@ static void take_kept(struct slack_call *call)
 {
     struct history *history = slack_state(call, &kind);
     const Raftogram__V1__ReadHistoryResponse *page = call->exchange.kept;
-    for (size_t at = page->n_messages; at > 0 && !history->is_done; at--) {
-        const Raftogram__V1__StoredMessage *entry = page->messages[at - 1];
+    for (size_t i = 0; i < page->n_messages && !history->is_done; i++) {
+        const Raftogram__V1__StoredMessage *entry =
+            page->messages[history->is_forward ? i : page->n_messages - 1 - i];
         take(call, entry, is_in_channel(entry, call->exchange.response));
     }
     if (!history->is_done &&
         page->scan_case == RAFTOGRAM__V1__READ_HISTORY_RESPONSE__SCAN_SCANNED_SEQUENCE) {
         history->cursor = page->scanned_sequence;
     }
-    go_on(call, page->has_more && history->cursor > history->first, read_channel);
+    go_on(call, page->has_more && (history->is_forward || history->cursor > history->first),
+          read_channel);
 }
 
 static void on_channel_page(struct slack_call *call)
@@ -203,7 +226,8 @@ static void read_channel(struct slack_call *call)
     struct history *history = slack_state(call, &kind);
     Raftogram__V1__ReadHistoryRequest read = RAFTOGRAM__V1__READ_HISTORY_REQUEST__INIT;
     read.channel_id = history->place.channel->channel_id;
-    read.before_sequence = history->cursor;
+    read.before_sequence = history->is_forward ? 0 : history->cursor;
+    read.after_sequence = history->is_forward ? after_cursor(history) : 0;
     read.limit = count_read(history);
     read.skip_threads = true;
     slack_request(call, DISPATCH_READ_HISTORY, &read.base, on_channel_page);
@@ -229,8 +253,7 @@ static void read_thread(struct slack_call *call)
     Raftogram__V1__ReadThreadRequest read = RAFTOGRAM__V1__READ_THREAD_REQUEST__INIT;
     read.channel_id = history->place.channel->channel_id;
     read.root_sequence = history->root;
-    read.after_sequence =
-        history->cursor >= history->place.channel->first_sequence ? history->cursor : 0;
+    read.after_sequence = after_cursor(history);
     read.limit = count_read(history);
     if (history->cursor + 1 < history->end) {
         slack_request(call, DISPATCH_READ_THREAD, &read.base, on_thread_page);
@@ -239,11 +262,14 @@ static void read_thread(struct slack_call *call)
     }
 }
 
+/* A root before the range does not count, so that `limit=1` can fetch one reply. */
 static void on_root_entry(struct slack_call *call)
 {
+    struct history *history = slack_state(call, &kind);
     const Raftogram__V1__StoredMessage *root = lookup_found_target(&call->exchange);
-    if (root != NULL) {
-        add(call, slack_state(call, &kind), root);
+    if (root != NULL && !is_aside(root)) {
+        add(call, history, root);
+        history->limit += root->sequence < history->first && history->limit < SLACK_MESSAGES_MAX;
     }
     read_thread(call);
 }
@@ -255,7 +281,7 @@ static void begin(struct slack_call *call)
 {
     struct history *history = slack_state(call, &kind);
     const bool is_first_page = history->cursor == 0;
-    if (history->root == 0) {
+    if (history->root == 0 && !history->is_forward) {
         history->cursor =
             is_first_page || history->cursor > history->end ? history->end : history->cursor;
         read_channel(call);
@@ -263,7 +289,9 @@ static void begin(struct slack_call *call)
     }
     history->cursor = history->cursor >= history->first ? history->cursor : history->first - 1;
     history->cursor = history->cursor >= history->root ? history->cursor : history->root;
-    if (is_first_page) {
+    if (history->root == 0) {
+        (history->cursor < history->place.channel->last_sequence ? read_channel : describe)(call);
+    } else if (is_first_page) {
         call->next = on_root_entry;
         lookup_target(&call->exchange, history->place.channel->channel_id, history->root);
     } else {
@@ -304,8 +332,18 @@ static void on_oldest(struct slack_call *call)
                on_latest);
 }
 
+static bool has_bound(const struct slack_call *call, const char *name)
+{
+    struct slack_moment moment;
+    return slack_read_ts(slack_text(call, name), &moment) && moment.second != 0;
+}
+
 static void find_range(struct slack_call *call)
 {
+    struct history *history = slack_state(call, &kind);
+    history->is_forward |=
+        history->cursor == 0 && has_bound(call, "oldest") && !has_bound(call, "latest");
+    history->is_forward &= history->root == 0;
     find_bound(call, "oldest", "invalid_ts_oldest", slack_flag(call, "inclusive", false), 1,
                on_oldest);
 }
@@ -316,10 +354,13 @@ static void on_root(struct slack_call *call)
 {
     struct history *history = slack_state(call, &kind);
     const struct slack_place *place = &history->place;
+    const uint32_t offset = place->moment.second >= SLACK_TS_MODULUS ? place->ts_offset : 0;
     if (place->message != NULL && place->message->sequence != place->sequence &&
-        place->message->sequence % SLACK_TS_MODULUS == place->moment.digits) {
+        (place->message->sequence + offset) % SLACK_TS_MODULUS == place->moment.digits) {
         history->root = place->message->sequence;
-        add(call, history, place->message);
+        if (!is_aside(place->message)) {
+            add(call, history, place->message);
+        }
         describe(call);
         return;
     }
@@ -338,12 +379,15 @@ static void start(struct slack_call *call, uint64_t default_limit, slack_step *n
 {
     struct history *history = slack_state(call, &kind);
     const char *cursor = slack_cursor(call);
+    const bool is_forward = cursor != NULL && cursor[0] == FORWARD_MARK[0];
+    cursor = is_forward ? cursor + 1 : cursor;
     if (history == NULL) {
         slack_ok(call);
     } else if (cursor == NULL || cursor[strspn(cursor, "0123456789")] != '\0' || cursor[0] == '0' ||
                strlen(cursor) > CURSOR_DIGITS_MAX) {
         slack_fail(call, "invalid_cursor", NULL);
     } else {
+        history->is_forward = is_forward;
         history->cursor = strtoull(cursor, NULL, 10);
         history->limit = slack_number(call, "limit", default_limit, SLACK_MESSAGES_MAX);
         call->next = next;

@@ -2,6 +2,7 @@
  * since those have channels of all types. */
 #include "base/unconst.h"
 #include "slack/call.h"
+#include "slack/channel_names.h"
 #include "slack/objects.h"
 
 #include <stdio.h>
@@ -100,7 +101,7 @@ static void take_page(struct slack_call *call)
         return;
     }
     slack_put_cursor(call, is_full || page->has_more ? listing->after : "");
-    slack_ok(call);
+    slack_end_with_names(call, listing->list);
 }
 
 static void on_page(struct slack_call *call)

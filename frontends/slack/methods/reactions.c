@@ -233,7 +233,8 @@ static void describe(struct slack_call *call)
     reacting->messages.channel = place->channel;
     reacting->messages.as_of = UINT64_MAX;
     call->next = on_described;
-    slack_describe_messages(&call->exchange, &reacting->messages, &place->message, 1);
+    slack_describe_messages(&call->exchange, &reacting->messages, place->ts_offset, &place->message,
+                            1);
 }
 
 static void get(struct slack_call *call)

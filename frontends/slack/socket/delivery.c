@@ -76,7 +76,9 @@ static void describe(struct socket *socket)
                                        ? UINT64_MAX
                                        : event->entry->sequence - (delivery->later != NULL);
     }
-    slack_describe_messages(&delivery->exchange, &delivery->messages, entries, count);
+    slack_describe_messages(&delivery->exchange, &delivery->messages,
+                            batch->origin != NULL ? batch->origin_ts_offset : batch->ts_offset,
+                            entries, count);
 }
 
 static void advance(struct socket *socket)

@@ -62,12 +62,13 @@ static json_t *reaction_json(const struct slack_batch *batch, const struct slack
     (void)snprintf(reactor_id, sizeof(reactor_id), "%.*s", (int)event->reactor_id.size,
                    (const char *)event->reactor_id.data);
     const char *type = event->type == SLACK_EVENT_REACTION ? "reaction_added" : "reaction_removed";
-    json_t *json = json_pack(
-        "{s:s, s:s, s:o, s:{s:s, s:s, s:s}, s:s, s:s}", "type", type, "user",
-        slack_id('U', reactor_id).text, "reaction", slack_reaction_json(event->reaction), "item",
-        "type", "message", "channel", slack_channel_id(batch->channel).text, "ts",
-        slack_ts_of(event->target).text, "item_user", slack_id('U', event->target->author_id).text,
-        "event_ts", slack_ts_of(event->entry).text);
+    json_t *json =
+        json_pack("{s:s, s:s, s:o, s:{s:s, s:s, s:s}, s:s, s:s}", "type", type, "user",
+                  slack_id('U', reactor_id).text, "reaction", slack_reaction_json(event->reaction),
+                  "item", "type", "message", "channel", slack_channel_id(batch->channel).text, "ts",
+                  slack_ts_of(batch->ts_offset, event->target).text, "item_user",
+                  slack_id('U', event->target->author_id).text, "event_ts",
+                  slack_ts_of(batch->ts_offset, event->entry).text);
     if (event->target->is_from_hook) {
         (void)json_object_del(json, "item_user");
     }
@@ -75,19 +76,20 @@ static json_t *reaction_json(const struct slack_batch *batch, const struct slack
 }
 
 /* The text of a deleted message is erased. */
-static json_t *deletion_json(const struct slack_event *event)
+static json_t *deletion_json(const struct slack_batch *batch, const struct slack_event *event)
 {
-    const struct slack_ts ts = slack_ts_of(event->target);
+    const struct slack_ts ts = slack_ts_of(batch->ts_offset, event->target);
     return json_pack("{s:s, s:b, s:s, s:{s:s, s:s, s:s, s:s}}", "subtype", "message_deleted",
                      "hidden", true, "deleted_ts", ts.text, "previous_message", "type", "message",
                      "user", slack_id('U', event->target->author_id).text, "text", "", "ts",
                      ts.text);
 }
 
-static json_t *message_json(const struct slack_event *event, json_t *message, json_t *previous)
+static json_t *message_json(const struct slack_batch *batch, const struct slack_event *event,
+                            json_t *message, json_t *previous)
 {
     if (event->type == SLACK_EVENT_DELETION) {
-        return deletion_json(event);
+        return deletion_json(batch, event);
     }
     if (event->type == SLACK_EVENT_CHANGE) {
         return json_pack("{s:s, s:b, s:O, s:O}", "subtype", "message_changed", "hidden", true,
@@ -106,8 +108,8 @@ static json_t *event_json(const struct slack_batch *batch, const struct slack_ev
         return reaction_json(batch, event);
     }
     const bool is_mention = event->type == SLACK_EVENT_MENTION;
-    const struct slack_ts ts = slack_ts_of(event->entry);
-    return slack_merge(message_json(event, message, previous),
+    const struct slack_ts ts = slack_ts_of(batch->ts_offset, event->entry);
+    return slack_merge(message_json(batch, event, message, previous),
                        json_pack("{s:s, s:s, s:s*, s:s, s:s}", "type",
                                  is_mention ? "app_mention" : "message", "channel",
                                  slack_channel_id(batch->channel).text, "channel_type",
@@ -165,7 +167,7 @@ static json_t *interaction_json(const struct socket *socket, const struct slack_
     const char *text = buf_text(&url);
     json_t *json =
         json_pack("{s:s, s:s++, s:b}", "response_url", buf_failed(&url) ? NULL : text, "trigger_id",
-                  slack_ts_of(event->entry).text, ".",
+                  slack_ts_of(0, event->entry).text, ".",
                   event_id_of(socket, event).text + strlen("Ev"), "is_enterprise_install", false);
     buf_finish(&url);
     return json;
@@ -175,7 +177,7 @@ static json_t *interaction_json(const struct socket *socket, const struct slack_
 static const char *origin_name(const struct slack_batch *batch)
 {
     return batch->origin->is_direct    ? "directmessage"
-           : batch->is_origin_readable ? slack_channel_name(batch->origin)
+           : batch->is_origin_readable ? batch->origin_name
            : batch->origin->is_private ? "privategroup"
                                        : batch->origin->channel_id;
 }
@@ -208,12 +210,14 @@ static json_t *press_json(const struct socket *socket, const struct slack_batch 
     const char *user_id = event->entry->author_id;
     const bool is_ephemeral = is_on_private_answer(event);
     const struct slack_id channel = slack_channel_id(batch->origin);
-    json_t *action = slack_merge(slack_action_json(press, batch->buttons, batch->button_count),
-                                 json_pack("{s:s}", "action_ts", slack_ts_of(event->entry).text));
+    json_t *action = slack_merge(
+        slack_action_json(press, batch->buttons, batch->button_count),
+        json_pack("{s:s}", "action_ts", slack_ts_of(batch->ts_offset, event->entry).text));
     json_t *container =
         json_pack("{s:s, s:s, s:s, s:b, s:O*}", "type", "message", "message_ts",
-                  slack_ts(batch->pressed_ms, press->sequence).text, "channel_id", channel.text,
-                  "is_ephemeral", is_ephemeral, "thread_ts", json_object_get(message, "thread_ts"));
+                  slack_ts(batch->pressed_ts_offset, batch->pressed_ms, press->sequence).text,
+                  "channel_id", channel.text, "is_ephemeral", is_ephemeral, "thread_ts",
+                  json_object_get(message, "thread_ts"));
     return json_pack("{s:s, s:{s:s, s:s, s:s, s:s}, s:{s:s, s:o}, s:n, s:{s:s, s:o}, s:o, s:O*, "
                      "s:{s:{}}, s:[o]}",
                      "type", "block_actions", "user", "id", slack_id('U', user_id).text, "username",

@@ -2,6 +2,7 @@
 #include "chat/attention/additions.h"
 #include "chat/attention/apply_shared.h"
 #include "chat/attention/join_change.h"
+#include "chat/channel_names/apply_names.h"
 #include "chat/guests/apply_guests.h"
 
 static bool is_sender(const struct command *command, struct bytes id)
@@ -54,6 +55,9 @@ static enum command_outcome add(const struct attended *at, const struct command 
                                 !is_sender(command, id) &&
                                 joins_get(at, &reader, is_migrating).state != JOIN_CURRENT;
         joins_add(at, id, is_migrating);
+        if (command->is_by_admin) {
+            names_note_member(at->records, at->channel, id, true);
+        }
         if (is_counted && !additions_note(at, id, command->guard.subject)) {
             return COMMAND_TOO_MANY_ADDITIONS;
         }
@@ -77,6 +81,9 @@ static enum command_outcome decide(const struct attended *at, const struct comma
     joins_leave(at, &reader, joins_is_migrating(at->records, command));
     guests_note_event(at, command, id, false, &(uint64_t){0});
     guests_revoke(at, id);
+    if (command->is_by_admin) {
+        names_note_member(at->records, at->channel, id, false);
+    }
     return COMMAND_OK;
 }
 

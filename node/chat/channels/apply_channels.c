@@ -6,6 +6,7 @@
 #include "chat/admin_events/apply_events.h"
 #include "chat/apply_base.h"
 #include "chat/attention/apply_attention.h"
+#include "chat/channel_names/apply_names.h"
 #include "chat/channels/apply_member_list.h"
 #include "chat/channels/apply_trim.h"
 #include "chat/hooks/apply_hooks.h"
@@ -124,12 +125,29 @@ static int choose_id(struct chat *chat, uint64_t index, char id[CREATED_ID_BYTES
     }
 }
 
+/* `channel` is NULL if it is new. */
+static int approve_name(struct chat *chat, uint64_t life, const struct command *command,
+                        struct bytes id, struct overlay_channel *channel)
+{
+    if (!command->is_by_admin) {
+        return 0;
+    }
+    if (channel == NULL) {
+        return names_approve(chat, life, id, command->name);
+    }
+    channel->pins++;
+    const int rc = names_approve(chat, life, id, command->name);
+    channel->pins--;
+    return rc;
+}
+
 static int note_creator(struct chat *chat, uint64_t index, const struct command *command,
                         struct bytes id, struct overlay_channel *deleted)
 {
-    return command->sender_id.size > 0
+    const int rc = approve_name(chat, index, command, id, deleted);
+    return rc == 0 && command->sender_id.size > 0
                ? attention_note_creator(chat, index, id, deleted, command->sender_id)
-               : 0;
+               : rc;
 }
 
 /* A deleted channel that is created again goes on behind its last sequence. */
@@ -286,6 +304,9 @@ int apply_update_channel(struct chat *chat, const struct command *command,
         }
         channel->pins--;
     }
+    if (rc == 0) {
+        rc = approve_name(chat, apply_life_of(channel), command, channel_id(channel), channel);
+    }
     struct buf *conversation = &chat->applier.result;
     buf_reset(conversation);
     if (rc == 0 && atomic_load(&chat->has_conversations)) {
@@ -363,6 +384,9 @@ int apply_remove_channel(struct chat *chat, struct overlay_channel *channel)
     }
     if (rc == 0) {
         rc = apply_forget_trashed(chat, channel);
+    }
+    if (rc == 0) {
+        rc = names_forget_channel(chat, channel);
     }
     if (rc == 0) {
         rc = apply_note_end(chat, channel);

@@ -7,6 +7,7 @@
 #include "chat/apps/apply_extras.h"
 #include "chat/attention/additions.h"
 #include "chat/attention/apply_attention.h"
+#include "chat/channel_names/apply_names.h"
 #include "chat/channels/apply_channels.h"
 #include "chat/channels/apply_member_list.h"
 #include "chat/hooks/apply_hooks.h"
@@ -130,6 +131,10 @@ static enum command_outcome add_members(struct step *step)
         attention_note_member(&step->members.records, adder->channel,
                               step->entries[i].member.subject);
     }
+    struct bytes list = step->command->payload;
+    for (struct bytes id; step->command->is_by_admin && account_list_next(&list, &id);) {
+        names_note_member(&step->members.records, adder->channel, id, true);
+    }
     step->notice = MESSAGE_JOINED;
     return COMMAND_OK;
 }
@@ -164,6 +169,9 @@ static enum command_outcome remove_member(struct step *step)
         records_check_access(&step->members.records, &step->access, action);
     if (outcome != COMMAND_OK) {
         return outcome;
+    }
+    if (command->is_by_admin) {
+        names_note_member(&step->members.records, step->access.channel, command->payload, false);
     }
     step->is_last_leaving = is_member && step->members.conversation.member_count == 1;
     if (!is_member || step->is_last_leaving) {
@@ -429,6 +437,9 @@ static int create(struct chat *chat, struct step *step, enum command_outcome *ou
         members->conversation.owner = members->conversation.oldest;
     }
     int rc = store(chat, step);
+    if (rc == 0 && command->is_by_admin) {
+        rc = names_approve(chat, members->life, members->stored_id, command->name);
+    }
     return rc == 0 ? apply_add_channel(chat, members->life, command, members->stored_id,
                                        &step->access.channel)
                    : rc;

@@ -69,6 +69,22 @@ bool claims_cover_managing(const struct command *command)
            (command->kind == COMMAND_ATTEND && command->operation == ATTENTION_ARCHIVE);
 }
 
+bool claims_cover_naming(const struct command *command)
+{
+    switch (command->kind) {
+    case COMMAND_CREATE_CHANNEL:
+    case COMMAND_UPDATE_CHANNEL:
+    case COMMAND_CREATE_PRIVATE:
+        return command->name.size > 0;
+    case COMMAND_ADD_MEMBERS:
+    case COMMAND_REMOVE_MEMBER:
+    case COMMAND_CHANGE_JOINS:
+        return true;
+    default:
+        return false;
+    }
+}
+
 bool claims_cover_policy(const struct command *command)
 {
     if (command->kind == COMMAND_SEND_MESSAGE) {

@@ -34,6 +34,8 @@ bool claims_allow_former_id(struct claims claims);
 /* True if it states `moderate`, or else `manage` or `create`, whatever its channel. */
 bool claims_cover_moderating(const struct command *command);
 bool claims_cover_managing(const struct command *command);
+/* True if it states that its sender is an admin, who may approve a name (channel_names/). */
+bool claims_cover_naming(const struct command *command);
 /* True if a policy may restrict it. */
 bool claims_cover_policy(const struct command *command);
 

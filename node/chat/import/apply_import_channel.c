@@ -3,6 +3,7 @@
 #include "base/errors.h"
 #include "chat/admin_events/apply_events.h"
 #include "chat/attention/apply_shared.h"
+#include "chat/channel_names/apply_names.h"
 #include "chat/channels/apply_channels.h"
 #include "chat/channels/apply_member_list.h"
 #include "chat/channels/apply_members.h"
@@ -243,6 +244,11 @@ static void prepare_records(struct step *step)
     const struct attended at = {records, step->channel, members->life, members->stored_id, 0};
     joins_put_conversation(&at, &members->conversation);
     RECORDS_PUT(records, &step->plan.state, import_state_record, members->life);
+    const struct bytes name = step->command->name;
+    if (step->channel == NULL || bytes_equal(name_bytes(step->channel->name), name)) {
+        records_fail(records,
+                     names_approve(records->chat, members->life, members->stored_id, name));
+    }
 }
 
 static int change_channel(struct step *step)

@@ -5,6 +5,7 @@
 extern const struct record_type *const account_records[];
 extern const struct record_type *const address_records[];
 extern const struct record_type *const channel_records[];
+extern const struct record_type *const name_records[];
 extern const struct record_type *const member_records[];
 extern const struct record_type *const message_records[];
 extern const struct record_type *const reader_records[];
@@ -37,15 +38,15 @@ extern const struct record_type *const scheduled_records[];
 extern const struct record_type *const ticket_records[];
 
 static const struct record_type *const *const features[] = {
-    account_records,       channel_records,     member_records,    message_records,
-    reader_records,        join_records,        inbox_records,     thread_records,
-    upkeep_records,        preference_records,  file_records,      hook_records,
-    share_records,         push_records,        import_records,    erasure_records,
-    group_records,         guest_records,       trash_records,     move_records,
-    organization_records,  admin_event_records, mail_records,      notification_records,
-    second_factor_records, app_records,         slack_records,     ticket_records,
-    interaction_records,   address_records,     scheduled_records, emoji_records,
-    app_features_records,
+    account_records,       channel_records,      member_records,    message_records,
+    reader_records,        join_records,         inbox_records,     thread_records,
+    upkeep_records,        preference_records,   file_records,      hook_records,
+    share_records,         push_records,         import_records,    erasure_records,
+    group_records,         guest_records,        trash_records,     move_records,
+    organization_records,  admin_event_records,  mail_records,      notification_records,
+    second_factor_records, app_records,          slack_records,     ticket_records,
+    interaction_records,   address_records,      scheduled_records, emoji_records,
+    name_records,          app_features_records,
 };
 
 const struct record_type *record_type_at(size_t index)

@@ -166,7 +166,9 @@ static enum node_outcome judge(struct dispatch *dispatch, struct auth_rules *rul
     enum node_outcome outcome = is_known && (rule->is_of_accounts || !leader.method->is_of_accounts)
                                     ? rule->check(&leader, &command)
                                     : NODE_FORBIDDEN;
-    if (outcome == NODE_OK && lacks_factor(&leader, rules, &command)) {
+    if (outcome == NODE_OK &&
+        (lacks_factor(&leader, rules, &command) ||
+         (command.is_by_admin && !leader_check_has_rights(&leader, AUTH_USERS)))) {
         outcome = NODE_FORBIDDEN;
     }
     if (outcome == NODE_OK) {

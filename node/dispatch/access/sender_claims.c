@@ -2,6 +2,7 @@
 #include "dispatch/access/sender_claims.h"
 
 #include "base/errors.h"
+#include "chat/channel_names/name_queries.h"
 #include "chat/policy/policy_queries.h"
 
 #include <string.h>
@@ -92,10 +93,18 @@ static bool may_have_policy(const struct work *work, struct bytes id)
     return work->tries == 0 ? chat_may_have_policies(chat) : chat_has_policy(chat, id);
 }
 
+static bool approves_names(const struct work *work)
+{
+    const struct dispatch_caller *caller = &work->call->caller;
+    return caller->principal != NULL && chat_has_names(work->dispatch->chat) &&
+           access_is_granted(work->dispatch, caller, AUTH_USERS, (struct bytes){0});
+}
+
 void sender_claims_write(struct work *work, struct access_view *view, struct command *command)
 {
     const bool may_be_restricted = claims_cover_policy(command);
     const bool is_for_policy = may_be_restricted && may_have_policy(work, command->channel_id);
+    command->is_by_admin = claims_cover_naming(command) && approves_names(work);
     work->may_lack_claims |= may_be_restricted && !is_for_policy;
     if (!is_for_policy && !claims_cover_moderating(command) && !claims_cover_managing(command) &&
         !may_be_private(work, command->channel_id)) {

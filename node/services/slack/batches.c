@@ -2,9 +2,11 @@
 #include "base/errors.h"
 #include "base/unconst.h"
 #include "chat/apps/interaction.h"
+#include "chat/channel_names/name_queries.h"
 #include "chat/messages/content.h"
 #include "chat/messages/records.h"
 #include "dispatch/subscriptions/channel_rows.h"
+#include "services/channel_names/resolve.h"
 #include "services/slack/relay_internal.h"
 #include "store/message_extras.h"
 
@@ -34,6 +36,7 @@ struct draft {
     bool is_full;
     struct place home;
     struct place origin;
+    char origin_name[COMMAND_NAME_BYTES_MAX + 1];
 };
 
 /* An entry while it is looked at. */
@@ -228,9 +231,11 @@ static int find_pressed(struct reading *reading, struct candidate *candidate, ui
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }
     draft->batch.pressed_ms = pressed->timestamp_ms;
-    if (!draft->batch.is_origin_readable || pressed->is_deleted) {
+    rc = chat_find_ts_offset(bot_chat(reading->bot), &draft->origin.info,
+                             &draft->batch.pressed_ts_offset);
+    if (rc != 0 || !draft->batch.is_origin_readable || pressed->is_deleted) {
         message_unref(pressed);
-        return 0;
+        return rc;
     }
     candidate->target = pressed;
     const struct channel_key key = channel_key_of(&draft->origin.info);
@@ -369,6 +374,21 @@ static int load_origin(struct chat *chat, struct draft *draft)
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
+static int load_names(const struct reading *reading, struct draft *draft)
+{
+    struct chat *chat = bot_chat(reading->bot);
+    struct slack_batch *batch = &draft->batch;
+    batch->origin_name = draft->origin_name;
+    int rc = chat_find_ts_offset(chat, &draft->home.info, &batch->ts_offset);
+    if (rc == 0 && batch->origin != NULL) {
+        rc = chat_find_ts_offset(chat, &draft->origin.info, &batch->origin_ts_offset);
+    }
+    if (rc == 0 && batch->is_origin_readable) {
+        rc = names_describe(chat, reading->lister, &draft->origin.info, draft->origin_name);
+    }
+    return rc;
+}
+
 static int load_rows(const struct reading *reading, struct draft *draft)
 {
     struct chat *chat = bot_chat(reading->bot);
@@ -377,6 +397,7 @@ static int load_rows(const struct reading *reading, struct draft *draft)
     draft->home.has_row = rc == 0;
     draft->batch.channel = &draft->home.row.channel;
     rc = rc == 0 && reading->lane == SLACK_LANE_INTERACTIONS ? load_origin(chat, draft) : rc;
+    rc = rc == 0 ? load_names(reading, draft) : rc;
     draft->rows = rc == 0 ? stored_messages_create(draft->page) : NULL;
     if (draft->rows == NULL) {
         return rc != 0 ? rc : ERR_NOMEM;

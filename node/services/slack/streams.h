@@ -49,14 +49,18 @@ struct slack_event {
  * SLACK_EVENT_MENTION or none is, and a command or a press is alone. */
 struct slack_batch {
     const struct Raftogram__V1__Channel *channel;
+    uint32_t ts_offset;
     size_t count;
     struct slack_event events[SLACK_BATCH_EVENTS_MAX];
     size_t bytes; /* about what it holds */
     /* Where a command or a press has happened, or for a button of a private answer, where that is
      * shown. Unless `is_origin_readable`, it has only its id and what decides Slack's letter. */
     const struct Raftogram__V1__Channel *origin;
+    uint32_t origin_ts_offset;
+    const char *origin_name; /* if it is readable; empty: it has none for this bot */
     bool is_origin_readable;
     int64_t pressed_ms; /* the time of the message with the button; 0: it is gone */
+    uint32_t pressed_ts_offset;
     /* Those that the press's `target` has now. */
     struct Raftogram__V1__Button *const *buttons;
     size_t button_count;

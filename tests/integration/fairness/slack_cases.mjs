@@ -11,7 +11,8 @@ const CALLS = 49;
 /** Names a message in each way that a method has. */
 async function itemOf(member, channelId, sequence) {
   const [message] = (await member.call('ReadHistory', { channelId, afterSequence: sequence - 1, limit: 1 })).messages;
-  const ts = tsOf(message);
+  const { tsOffset } = await member.call('FindChannelName', { channelId });
+  const ts = tsOf({ ...message, tsOffset });
   return { channel: slackId('C', channelId), ts, timestamp: ts, message_ts: ts };
 }
 
@@ -113,6 +114,12 @@ export const SLACK_CASES = {
   'conversations.invite': onOwnChannels(async (member) => ({ users: await people(member) })),
   'conversations.setTopic': onOwnChannels(() => ({ topic: '😀'.repeat(250) })),
   'conversations.archive': onOwnChannels(() => ({})),
+  'conversations.unarchive': onLargeTeam(() => ({}), ({ error }) => error === 'not_archived'),
+  'conversations.rename': async (member) => {
+    await largeChannels(member);
+    const channels = await privateChannels(member, CALLS);
+    return { request: (i) => ({ channel: channels[i], name: `renamed-${i}` }), check: isOk, calls: CALLS };
+  },
   'conversations.leave': onOwnChannels(() => ({})),
   'users.list': onLargeTeam(() => ({}), ({ members }) => members.length === 1000),
   'users.info': onLargeTeam(([user]) => ({ user })),

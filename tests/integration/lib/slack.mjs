@@ -7,9 +7,9 @@ export function slackId(letter, id) {
   return letter + bits.match(/.{1,5}/g).map((five) => 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567'[parseInt(five.padEnd(5, '0'), 2)]).join('');
 }
 
-/** The `ts` of a stored message. */
-export const tsOf = ({ timestampUnixMs, sequence }) =>
-  `${Math.floor(Number(timestampUnixMs) / 1000)}.${String(Number(sequence) % 1e6).padStart(6, '0')}`;
+/** The `ts` of a stored message, beside which is its channel's `tsOffset` from FindChannelName. */
+export const tsOf = ({ timestampUnixMs, sequence, tsOffset }) =>
+  `${Math.floor(Number(timestampUnixMs) / 1000)}.${String((Number(sequence) + tsOffset) % 1e6).padStart(6, '0')}`;
 
 /** Posts JSON, and resolves to the response's body. `token` is ours. */
 export async function callSlack(node, token, method, args = {}) {

@@ -40,8 +40,10 @@ const slack = (method, args, as = 'app') => callSlack(node, tokens[as], method, 
 const errorOf = async (...call) => (await slack(...call)).error;
 const textsOf = ({ messages }) => messages.map(({ text }) => text);
 const entryOf = (text, more) => ({ ...text !== undefined && { payload: base64(text) }, ...more });
-const stored = async (channelId, sequence) =>
-  (await team.call(ann, 'ReadHistory', { channelId, beforeSequence: Number(sequence) + 1, limit: 1 })).messages[0];
+const stored = async (channelId, sequence) => ({
+  ...(await team.call(ann, 'ReadHistory', { channelId, beforeSequence: Number(sequence) + 1, limit: 1 })).messages[0],
+  tsOffset: (await team.call(ann, 'FindChannelName', { channelId })).tsOffset,
+});
 
 async function newChannel() {
   const channelId = `c${++channelCount}`;

@@ -22,7 +22,10 @@ const call = (who, method, request) => team.call(users[who], method, request);
 const say = async (who, channelId, text, more) => (await call(who, 'SendMessage', { channelId, payload: base64(text), ...more })).sequence;
 const sayAll = (who, channelId, texts) => call(who, 'SendMessages', { messages: texts.map((text) => ({ channelId, payload: base64(text) })) });
 const history = async (who, channelId) => (await team.connect(node, users[who], 'ReadHistory', { channelId, encoding: 'text' })).messages;
-const ts = async (channelId, sequence) => tsOf((await history('ann', channelId)).find((row) => row.sequence === String(sequence)));
+const ts = async (channelId, sequence) => tsOf({
+  ...(await history('ann', channelId)).find((row) => row.sequence === String(sequence)),
+  tsOffset: (await call('ann', 'FindChannelName', { channelId })).tsOffset,
+});
 const read = (name) => metric(node, `raftogram_${name}`, users.root);
 const hasAcknowledged = async ({ channelId, sequence }) => (await call('ann', 'GetInteraction', { channelId, sequence })).isAcknowledged;
 const numbered = (count) => Array.from({ length: count }, (_, i) => `m${i}`);

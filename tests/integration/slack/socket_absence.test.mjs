@@ -90,7 +90,8 @@ test('deleting a private answer, an interaction or a deleted message gives no ev
   await socket.withText('message', 'last');
   await leave(socket);
   assert.deepEqual(socket.envelopes.map(kindOf), ['message_deleted', 'message']);
-  assert.equal(Number(socket.envelopes[0].payload.event.deleted_ts.split('.')[1]), Number(plain));
+  const { tsOffset } = await call('ann', 'FindChannelName', { channelId });
+  assert.equal(Number(socket.envelopes[0].payload.event.deleted_ts.split('.')[1]), Number(plain) + tsOffset);
 });
 
 // Bolt for Python does not acknowledge an event for which the app has no listener.

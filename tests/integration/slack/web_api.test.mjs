@@ -43,7 +43,10 @@ const slack = (method, args, as = token) => callSlack(node, as, method, args);
 const errorOf = async (...call) => (await slack(...call)).error;
 const post = (method, type, body, headers = {}) =>
   exchange(node, `/slack/api/${method}`, { method: 'POST', headers: { ...type && { 'content-type': type }, ...headers }, body });
-const history = async (channelId) => (await team.connect(node, ann, 'ReadHistory', { channelId, encoding: 'text' })).messages;
+const history = async (channelId) => {
+  const { tsOffset } = await team.call(ann, 'FindChannelName', { channelId });
+  return (await team.connect(node, ann, 'ReadHistory', { channelId, encoding: 'text' })).messages.map((each) => ({ ...each, tsOffset }));
+};
 const metric = async (name) =>
   Number(new RegExp(`^raftogram_${name} (\\d+)`, 'm').exec((await exchange(node, '/metrics', { headers: team.operator })).text)[1]);
 

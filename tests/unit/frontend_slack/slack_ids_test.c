@@ -48,12 +48,15 @@ static void test_an_id_has_one_spelling(void **state)
 static void test_a_ts_leads_back_to_its_sequence(void **state)
 {
     struct slack_moment moment;
-    assert_string_equal(slack_ts(1700000000999, 42).text, "1700000000.000042");
-    assert_string_equal(slack_ts(0, 3000042).text, "0000000003.000042");
-    assert_true(slack_read_ts(slack_ts(1700000000000, 2000001).text, &moment));
+    assert_string_equal(slack_ts(0, 1700000000999, 42).text, "1700000000.000042");
+    assert_string_equal(slack_ts(0, 0, 3000042).text, "0000000003.000042");
+    assert_string_equal(slack_ts(400000, 1700000000999, 600042).text, "1700000000.000042");
+    assert_string_equal(slack_ts(400000, 0, 42).text, "0000000000.000042");
+    assert_int_equal(slack_sequence_from(400000, 599990, 42), 600042);
+    assert_true(slack_read_ts(slack_ts(0, 1700000000000, 2000001).text, &moment));
     assert_int_equal(moment.second, 1700000000);
-    assert_int_equal(slack_sequence_from(1999998, moment.digits), 2000001);
-    assert_int_equal(slack_sequence_from(2000001, moment.digits), 2000001);
+    assert_int_equal(slack_sequence_from(0, 1999998, moment.digits), 2000001);
+    assert_int_equal(slack_sequence_from(0, 2000001, moment.digits), 2000001);
 }
 
 static void test_any_decimal_number_is_a_time(void **state)

@@ -1,0 +1,17 @@
+/* What the commands of channels record about names (names.h). For the files of apply, with the
+ * chat's lock held. Errors: those of the store. */
+#ifndef RAFTOGRAM_CHAT_APPLY_NAMES_H
+#define RAFTOGRAM_CHAT_APPLY_NAMES_H
+
+#include "chat/apply_record_access.h"
+
+/* Before the first command of NAMES_FORMAT. */
+int names_begin_offsets(struct chat *chat);
+/* An admin gives the channel this name. If it exists, it must be pinned. */
+int names_approve(struct chat *chat, uint64_t life, struct bytes stored_id, struct bytes name);
+/* An admin adds this user to a pinned channel, also if they are in it already, or removes them. */
+void names_note_member(struct record_access *records, const struct overlay_channel *channel,
+                       struct bytes user_id, bool is_added);
+int names_forget_channel(struct chat *chat, struct overlay_channel *channel);
+
+#endif
