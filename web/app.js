@@ -68,6 +68,7 @@ import { listProvisional, openProvisional, startProvisional } from './shell/prov
 import { actions } from './store/actions.js';
 import { forgetUnread, startUnread } from './unread/unread.js';
 import { scheduledChanged, startScheduled, withScheduler } from './scheduled/scheduled.js';
+import { startViews, withViews } from './views/views_start.js';
 
 export { memory, restore, store };
 
@@ -225,7 +226,7 @@ timeline.rows.preview = (box) => withPreviews(({ LinkPreviews }) => {
 const forwardSheets = ['./lib/dialogs.css', './attention/attention.css', './forward/forward.css'].map((path) => new URL(path, import.meta.url));
 const withForward = onDemand(() => import('./forward/forward_dialog.js'), { sheet: forwardSheets });
 const onRemind = (address) => withScheduler((scheduler) => scheduler.remindOf(address));
-new MessageActions({ timeline, composer, change, onRemind, onForward: forward, onFlag: (flag, sequence) => attention.toggle(flag, sequence) }); // eslint-disable-line no-new
+new MessageActions({ timeline, composer, change, onRemind, withViews, onForward: forward, onFlag: (flag, sequence) => attention.toggle(flag, sequence) }); // eslint-disable-line no-new
 // Not on demand: people open it when the node that serves these files has failed.
 const panel = new ClusterPanel({ client, getToken: login.getPeerToken });
 
@@ -235,7 +236,7 @@ let switcher = null;
 function openSearchBox(words) {
   whileLoading(withSwitcher, 'Find channels, people and messages', (module, typed) => {
     switcher = module;
-    switcher.toggleSwitcher({ client, login, channels, conversations, timeline, person, people, search, goTo }, { ...typed, words });
+    switcher.toggleSwitcher({ client, login, channels, conversations, timeline, person, people, search, apps, goTo }, { ...typed, words });
   });
 }
 
@@ -452,7 +453,7 @@ document.addEventListener('click', (event) => {
 /** @typedef {typeof parts} Parts */
 const parts = {
   client, login, health, panel, person, people, channels, conversations, attention, sidebar, timeline, composer, outbox, outboxView, search, goTo, openSearchBox,
-  noticeSettings, details, departures,
+  noticeSettings, details, departures, apps,
 };
 for (const start of [startActions, startHeldCalls, startProvisional, startAlerts, startInvitation, startUnread]) start(parts);
 for (const start of [startNavigation, startOpenChannel, startTitle, startClusterBanner, startNotifying, startKeys, startThemeSwitch, startFileCache]) start(parts);
@@ -462,6 +463,7 @@ timeline.addEventListener('change', () => outbox.dropShown());
 startDrafts(parts);
 startMarks(parts);
 startScheduled(parts);
+startViews(parts);
 watchVersion(client);
 watchShares(composer);
 followViewport();

@@ -55,7 +55,7 @@ export class AnswerRows {
     fillMessage(element, { view, place: { channelId, shownIn }, isOwn: false, may: null, me: memory.subject, quote: null, threadLink: '', isErased: false, flags: '' });
     setText(element.querySelector('time'), dayAndTime(unixMs)); // no line for a day precedes it
     const interaction = this.#interactions.all.find(({ stored }) => stored?.channelId === channelId && stored.sequence === cause);
-    return { element, unixMs, thread: interaction?.thread ?? 0, words: `${nameText(message.authorId)}, only visible to you: ${view.message.text ?? ''}` };
+    return { element, unixMs, thread: Number(message.aboutThreadSequence ?? interaction?.thread ?? 0), words: `${nameText(message.authorId)}, only visible to you: ${view.message.text ?? ''}` };
   }
 
   /** @param {Answer} answer */

@@ -17,34 +17,40 @@ import { afterChange } from '../store/effects.js';
 
 export class Apps {
   commands;
+  interactions;
+  buttons;
+  /** An interaction has another state, or a channel may have been archived. */
+  onRefresh = () => {};
   #answers;
-  #interactions;
-  #buttons;
 
   /** @param {Parts} parts */
   constructor(parts) {
     const { client, timeline } = parts;
+    const refresh = () => {
+      this.buttons.refresh();
+      this.onRefresh();
+    };
     const onChange = perFrame(() => {
-      timeline.keepingPlace(() => this.#buttons.refresh());
+      timeline.keepingPlace(refresh);
       timeline.scheduleSettle();
     });
     const interactions = new Interactions(parts, onChange);
-    this.#interactions = interactions;
+    this.interactions = interactions;
     this.#answers = new Answers(client, (channelId, messages) => {
       interactions.sawDirect(channelId, messages);
       onChange();
     });
-    this.#buttons = new Buttons(parts, interactions, this.#answers);
+    this.buttons = new Buttons(parts, interactions, this.#answers);
     this.commands = new BotCommands(client, interactions);
     const rows = new AnswerRows(timeline, this.#answers, interactions);
     timeline.asidesOf = () => rows.list();
-    botButtons.elementOf = (place, message) => this.#buttons.elementOf(place, message);
-    afterChange(() => parts.channels.namesVersion, () => this.#buttons.refresh()); // one may have been archived
+    botButtons.elementOf = (place, message) => this.buttons.elementOf(place, message);
+    afterChange(() => parts.channels.namesVersion, refresh);
   }
 
   /** @param {import('../raftogram.js').ChannelChange[]} changes of the sidebar's watch */
   watched(changes) { this.#answers.watched(changes); }
 
   /** @param {(channelId: string) => boolean} isGone */
-  forget(isGone) { this.#interactions.forget(isGone); }
+  forget(isGone) { this.interactions.forget(isGone); }
 }

@@ -1,7 +1,11 @@
-// Keeps the message box's list of bots' commands. It is read only when somebody types a command.
+// Keeps the lists of bots' commands and shortcuts. The commands are read only when somebody types one.
 import { botCommands } from '../compose/commands.js';
 import { isTooOld } from '../lib/errors.js';
 import { memory } from '../lib/memory.js';
+import { session } from '../store/state.js';
+
+/** @typedef {import('../raftogram.js').Methods['ListApps'][1]['apps'][number]} App */
+/** @typedef {App['features']['shortcuts'][number]} Shortcut */
 
 const FRESH_MS = 30000;
 const TIMEOUT_MS = 5000;
@@ -10,8 +14,10 @@ export class BotCommands {
   #client;
   #interactions;
   #loadedMs = -Infinity;
-  /** @type {Promise<void> | null} */
+  /** @type {Promise<unknown> | null} */
   #loading = null;
+  /** @type {(botId: string, shortcut: Shortcut) => void} */
+  runShortcut = () => {};
 
   /**
    * @param {import('../raftogram.js').Client} client
@@ -29,8 +35,17 @@ export class BotCommands {
 
   get isLoading() { return this.#loading !== null; }
 
+  /** The global ones. */
+  get shortcuts() {
+    return (session.apps ?? []).flatMap(({ botId, features }) => features.shortcuts.filter(({ isForMessage }) => !isForMessage)
+      .map((shortcut) => ({ botId, name: shortcut.name, about: shortcut.description, choose: () => this.runShortcut(botId, shortcut) })));
+  }
+
+  /** After a failure, the known ones stay. */
+  loadApps() { return this.#client.call('ListApps', {}, { timeoutMs: TIMEOUT_MS }).then(({ apps }) => { session.apps = apps; }, () => { session.apps ??= []; }); }
+
   load() {
-    this.#loading ??= this.#read().finally(() => { this.#loading = null; });
+    this.#loading ??= Promise.all([this.#read(), this.loadApps()]).finally(() => { this.#loading = null; });
     return this.#loading;
   }
 
@@ -47,7 +62,7 @@ export class BotCommands {
         botId,
         takes: hint,
         about: description,
-        run: (text, { channelId }) => this.#interactions.run({ botId, channelId, name, text }).then(() => ''),
+        run: (text, { channelId, thread }) => this.#interactions.run({ botId, channelId, thread, name, text }).then(() => ''),
       });
     }
   }

@@ -15,11 +15,11 @@ import { WAITING } from '../lib/connection.js';
 const LOOKS = { PRIMARY: 'button primary', DANGER: 'button danger' };
 
 /** @param {Interaction} [interaction] */
-const isPending = (interaction) => interaction?.state === 'sending' || interaction?.state === 'waiting';
+export const isPending = (interaction) => interaction?.state === 'sending' || interaction?.state === 'waiting';
 
 /**
  * What to say about a command or a press; empty once the bot has responded.
- * @param {Interaction} interaction
+ * @param {Pick<Interaction, 'state' | 'botId' | 'error'>} interaction
  */
 export function progressOf({ state, botId, error }) {
   if (state === 'failed') return `That did not work: ${explain(error)}.`;
@@ -48,6 +48,18 @@ export class Buttons {
 
   refresh() { for (const element of document.getElementsByClassName('bot-buttons')) this.#refreshes.get(element)?.(); }
 
+  /** @param {Place} place */
+  isArchived(place) { return Boolean(this.#channels.get(place.shownIn ?? place.channelId)?.isArchived); }
+
+  /** @type {(status: HTMLElement, key: string, place: Place) => void} Of the last interaction whose key begins so. */
+  showProgress(status, key, place) {
+    const last = this.#interactions.lastOf(key);
+    status.dataset.state = last?.state ?? '';
+    // A card, such as a search result, has no place for the answer.
+    const isElsewhere = last?.stored && place.isCard && this.#answers.follows(last.stored);
+    setText(status, !last ? '' : isElsewhere ? `${nameText(last.botId)} has answered you privately. Open the message to read the answer in its channel.` : progressOf(last));
+  }
+
   /**
    * @param {Place} place
    * @param {StoredMessage} message with the buttons of its latest edit
@@ -66,17 +78,13 @@ export class Buttons {
     });
     const element = make('div', { class: 'bot-buttons' }, make('div', { role: 'group', 'aria-label': 'Buttons' }, ...buttons.map(({ button }) => button)), status);
     const refresh = () => {
-      const isArchived = Boolean(this.#channels.get(place.shownIn ?? place.channelId)?.isArchived);
+      const isArchived = this.isArchived(place);
       for (const { actionId, button } of buttons) {
         button.disabled = isArchived;
         button.title = isArchived ? 'This channel is archived.' : '';
         button.ariaDisabled = isPending(pressOf(actionId)) ? 'true' : null; // `disabled` would drop the focus
       }
-      const last = this.#interactions.all.findLast((other) => other.key.startsWith(key));
-      status.dataset.state = last?.state ?? '';
-      // A card, such as a search result, has no place for the answer.
-      const isElsewhere = last?.stored && place.isCard && this.#answers.follows(last.stored);
-      setText(status, !last ? '' : isElsewhere ? `${nameText(last.botId)} has answered you privately. Open the message to read the answer in its channel.` : progressOf(last));
+      this.showProgress(status, key, place);
     };
     this.#refreshes.set(element, refresh);
     refresh();

@@ -8,6 +8,7 @@ import { messageBox } from '../messages/message_rows.js';
 import { authorOf } from '../lib/story.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
+/** @typedef {{channelId: string, sequence: string}} Trigger where an interaction is stored */
 /**
  * @typedef {object} Interaction
  * @property {string} key is the same for a repeat
@@ -24,7 +25,7 @@ import { authorOf } from '../lib/story.js';
  * @property {{channelId: string, sequence: number}} [stored]
  */
 
-const SILENCE_MS = 5000;
+export const SILENCE_MS = 5000;
 const CHECKS_MS = [1500, SILENCE_MS, 10000, 20000, 40000, 80000, 160000]; // after the call, while there is no response
 const RETRY_MS = 10 * 60000; // a later repeat of a failed call is meant as a new one
 const KEPT_MAX = 100;
@@ -46,6 +47,8 @@ export class Interactions {
   #lastAnswers = new Map();
   /** @type {string | null} the channel whose messages arrive */
   #live = null;
+  /** @type {(trigger: Trigger, channelId: string) => void} the bot may respond with a modal */
+  onStored = () => {};
 
   /**
    * @param {import('./apps.js').Parts} parts
@@ -61,16 +64,19 @@ export class Interactions {
 
   get all() { return this.#all; }
 
+  /** @param {string} prefix of its key */
+  lastOf(prefix) { return this.#all.findLast(({ key }) => key.startsWith(prefix)); }
+
   /**
    * Rejects if the command is not known to be stored.
-   * @param {{botId: string, channelId: string, name: string, text: string}} command
+   * @param {{botId: string, channelId: string, thread: number, name: string, text: string}} command
    */
-  async run({ botId, channelId, name, text }) {
-    const key = JSON.stringify(['run', channelId, name, text]);
-    const interaction = this.#begin({ key, botId, channelId, command: `/${name} ${text}`.trimEnd() });
-    await this.#send(interaction, (clientMessageId) => this.#client.call('RunCommand', { channelId, name, text, clientMessageId }, CALL_OPTIONS));
+  async run({ botId, channelId, thread, name, text }) {
+    const key = JSON.stringify(['run', channelId, thread, name, text]);
+    const interaction = this.#begin({ key, botId, channelId, thread, command: `/${name} ${text}`.trimEnd() });
+    await this.#send(interaction, (clientMessageId) => this.#client.call('RunCommand', { channelId, name, text, clientMessageId, threadSequence: thread || undefined }, CALL_OPTIONS));
     if (interaction.state === 'failed') throw interaction.error;
-    if (channelId === this.#timeline.channelId) this.#timeline.toEnd();
+    if (channelId === this.#timeline.channelId && !thread) this.#timeline.toEnd();
   }
 
   /**
@@ -79,8 +85,25 @@ export class Interactions {
    * @param {string} actionId
    */
   press({ channelId, shownIn = channelId }, { sequence, authorId }, actionId) {
-    const interaction = this.#begin({ key: messageKey(channelId, sequence) + actionId, botId: authorId, channelId: shownIn, command: '' });
-    this.#send(interaction, (clientMessageId) => this.#client.call('PressButton', { channelId, sequence, actionId, clientMessageId }, CALL_OPTIONS));
+    this.act({ key: messageKey(channelId, sequence) + actionId, botId: authorId, channelId: shownIn },
+      (clientMessageId) => this.#client.call('PressButton', { channelId, sequence, actionId, clientMessageId }, CALL_OPTIONS));
+  }
+
+  /**
+   * Resolves to whether it is known to be stored.
+   * @param {Pick<Interaction, 'key' | 'botId' | 'channelId'>} what
+   * @param {(clientMessageId: string) => Promise<Trigger>} call
+   */
+  async act(what, call) {
+    const interaction = this.#begin({ ...what, command: '', thread: what.channelId === this.#live ? messageBox.thread : 0 });
+    await this.#send(interaction, call);
+    return interaction.state !== 'failed';
+  }
+
+  /** @param {(interaction: Interaction) => boolean} isAnswered by a view */
+  answer(isAnswered) {
+    for (const interaction of this.#all) interaction.isAnsweredInChannel ||= isAnswered(interaction);
+    this.#settle();
   }
 
   /**
@@ -105,7 +128,7 @@ export class Interactions {
   /** @param {(channelId: string) => boolean} isGone */
   forget(isGone) { this.#all = this.#all.filter(({ channelId }) => !isGone(channelId)); }
 
-  /** @param {Pick<Interaction, 'key' | 'botId' | 'channelId' | 'command'>} what */
+  /** @param {Pick<Interaction, 'key' | 'botId' | 'channelId' | 'command' | 'thread'>} what */
   #begin(what) {
     const failed = this.#all.find(({ key, state, unixMs }) => key === what.key && state === 'failed' && Date.now() - unixMs < RETRY_MS);
     const isOpen = what.channelId === this.#live;
@@ -116,7 +139,6 @@ export class Interactions {
       isAnsweredInChannel: false,
       ...failed,
       ...what,
-      thread: isOpen ? messageBox.thread : 0,
       unixMs: Date.now(),
       state: 'sending',
     };
@@ -126,13 +148,14 @@ export class Interactions {
 
   /**
    * @param {Interaction} interaction
-   * @param {(clientMessageId: string) => Promise<{channelId: string, sequence: string}>} call
+   * @param {(clientMessageId: string) => Promise<Trigger>} call
    */
   async #send(interaction, call) {
     this.#onChange();
     try {
       const { channelId, sequence } = await call(interaction.clientMessageId);
       Object.assign(interaction, { state: 'waiting', stored: { channelId, sequence: Number(sequence) } });
+      this.onStored({ channelId, sequence }, interaction.channelId);
       for (const ms of CHECKS_MS) setTimeout(() => this.#check(interaction, ms), ms);
     } catch (error) {
       Object.assign(interaction, { state: 'failed', error });

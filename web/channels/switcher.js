@@ -24,6 +24,7 @@ import { plural } from '../lib/format.js';
  * @property {import('../people/person.js').Person} person
  * @property {import('../people/people.js').People} people
  * @property {import('../search/search_controls.js').SearchControls} search
+ * @property {import('../apps/apps.js').Apps} apps
  * @property {(channelId: string) => void} goTo
  */
 
@@ -89,6 +90,15 @@ const searchChoice = (words, { search }) => ({
   content: () => [make('span', { class: 'channel-sign' }, icon('search')),
     make('span', { class: 'row-name' }, words ? `Search messages for “${words}”` : `Back to the results for “${search.words}”`)],
   choose: () => search.open(words),
+});
+
+/** @type {(shortcut: Parts['apps']['commands']['shortcuts'][number], index: number) => Choice} */
+const shortcutChoice = ({ botId, name, choose }, index) => ({
+  key: `/${index}`,
+  names: [name],
+  weight: -3,
+  content: () => [make('span', { class: 'channel-sign' }, icon('shortcut')), make('span', { class: 'row-name', dir: 'auto' }, name), hint(`Shortcut of ${nameText(botId)}`)],
+  choose,
 });
 
 class Switcher {
@@ -181,7 +191,9 @@ class Switcher {
     const userIds = sign === '#' ? [] : [...new Set([...this.#userIds, ...known, ...references.names])]
       .filter((userId) => !met.has(userId) && !directory.account(userId)?.isDisabled);
     const choices = [...listed.map((channel) => channelChoice(channel, this.#parts)), ...userIds.map((userId) => personChoice(userId, this.#parts))];
-    const matches = this.#isForMessages && !words ? [] : ranked(choices, words).slice(0, ROWS_MAX);
+    // They come last, so that Enter after a channel's name never runs one.
+    const shortcuts = words && !sign && !this.#isAsking ? this.#parts.apps.commands.shortcuts.map(shortcutChoice) : [];
+    const matches = this.#isForMessages && !words ? [] : [...ranked(choices, words), ...ranked(shortcuts, words)].slice(0, ROWS_MAX);
     return { matches, search: sign || !(words || search.words) ? [] : [searchChoice(words, this.#parts)] };
   }
 

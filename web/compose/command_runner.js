@@ -1,7 +1,7 @@
 // Stands between the message box and the outbox: a text that looks like a command gets past only if the user says so.
 import { COMMANDS, botCommands, commandIn, isTaken, mayBeOfBot, misuseOf, obstacleOf } from './commands.js';
 import { explain } from '../lib/format.js';
-import { begunCommand } from './mention_choices.js';
+import { begunCommand, wordsOf } from './mention_choices.js';
 import { held } from '../lib/held_calls.js';
 import { isProvisional } from '../people/new_directs.js';
 import { promptly } from '../lib/connection.js';
@@ -11,6 +11,7 @@ import { promptly } from '../lib/connection.js';
  * @typedef {object} Box
  * @property {string} channelId
  * @property {string} written the text before its short codes became emoji
+ * @property {number} thread its root; 0: none
  * @property {boolean} isInThread
  * @property {boolean} hasFiles
  * @property {boolean} [isLater] the text is to be scheduled
@@ -39,7 +40,7 @@ export class CommandRunner {
   }
 
   /**
-   * The commands to suggest. A whole name gets none, so that Enter runs it.
+   * The commands and shortcuts to suggest. A whole name gets none, so that Enter runs it.
    * @param {string} begun what follows the slash
    * @param {boolean} isInThread
    * @param {() => void} onMore is called if the bots' commands have loaded since
@@ -50,7 +51,9 @@ export class CommandRunner {
     const place = { isLoggedIn: this.#parts.login.subject !== '', isInThread, hasFiles: false };
     const word = begun.toLowerCase();
     const found = [...COMMANDS.filter((row) => !isTaken(row)), ...botCommands.values()].filter((command) => command.name.startsWith(word) && !obstacleOf(command, place));
-    return found.some(({ name }) => name === word) ? [] : found.slice(0, CHOICES_MAX);
+    // While the commands load, Enter would run a shortcut in place of the one that was typed.
+    const shortcuts = !bots || bots.isLoading ? [] : bots.shortcuts.filter(({ name }) => wordsOf(name).includes(wordsOf(word)));
+    return found.some(({ name }) => name === word) ? [] : [...found, ...shortcuts].slice(0, CHOICES_MAX);
   }
 
   /**
@@ -124,7 +127,7 @@ export class CommandRunner {
       return;
     }
     box.ask(`Running /${command.name}…`);
-    const outcome = await command.run?.(rest, { ...this.#parts, channelId: box.channelId, isStillOpen: box.isStillOpen });
+    const outcome = await command.run?.(rest, { ...this.#parts, channelId: box.channelId, thread: box.thread, isStillOpen: box.isStillOpen });
     if (outcome !== false) box.clear();
     if (box.isStillOpen()) box.tell(outcome || '');
   }

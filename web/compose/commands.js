@@ -23,7 +23,7 @@ import { QUEUED } from '../lib/connection.js';
  * @property {() => void} onProfileChange
  * @property {typeof import('../scheduled/scheduled.js').withScheduler} withScheduler
  */
-/** @typedef {Parts & {channelId: string, isStillOpen: () => boolean}} Context */
+/** @typedef {Parts & {channelId: string, thread: number, isStillOpen: () => boolean}} Context */
 /**
  * A command has either `write` or `run`. Both throw an error for explain().
  * @typedef {object} Command

@@ -267,6 +267,7 @@ export class Composer {
     this.#commands.enter(withEmoji(written), {
       get channelId() { return place.channelId; },
       written,
+      thread: place.thread,
       isInThread: place.thread !== 0,
       hasFiles: this.#files.at(place).length > 0,
       isStillOpen: () => this.#isAt(place),

@@ -3,7 +3,7 @@
 // sends it, unless other people match too.
 import { isOfInputMethod } from '../lib/composition.js';
 import { directory } from '../people/directory.js';
-import { byId, make } from '../lib/dom.js';
+import { byId, icon, make } from '../lib/dom.js';
 import { begunShortCode, catalog, shortCodeAt } from '../markup/emoji.js';
 import { customEmoji, withCustomEmoji } from '../markup/emoji_element.js';
 import { groupSummary } from '../groups/group_mentions.js';
@@ -109,7 +109,7 @@ export class Suggestions {
   }
 
   #find({ sign, text }) {
-    if (sign === '/') return this.#commandsOf(text, () => this.#refresh()).map(({ name, takes, about, botId }) => ({ text: name, takes, note: about, botId }));
+    if (sign === '/') return this.#commandsOf(text, () => this.#refresh()).map(({ name, takes, about, botId, choose }) => ({ text: name, takes, note: about, botId, choose }));
     if (sign === ':') return this.#emoji(text);
     return (sign === '@' ? this.#people(text) : this.#channelsOf(text)).slice(0, SHOWN_MAX);
   }
@@ -166,9 +166,9 @@ export class Suggestions {
     const sign = this.#begun?.sign;
     const isPerson = (text) => sign === '@' && !EVERYONE.includes(text) && !groups.get(text);
     this.#list.hidden = this.#items.length === 0;
-    this.#list.replaceChildren(...this.#items.map(({ text, takes, note, emoji, botId }, i) =>
+    this.#list.replaceChildren(...this.#items.map(({ text, takes, note, emoji, botId, choose }, i) =>
       make('li', { id: `suggestion-${i}`, role: 'option', 'aria-selected': String(i === this.#chosen) },
-        isPerson(text) ? avatar(text) : make('span', { class: 'suggestion-sign', 'aria-hidden': 'true' }, ...withCustomEmoji(emoji ?? sign)),
+        isPerson(text) ? avatar(text) : make('span', { class: 'suggestion-sign', 'aria-hidden': 'true' }, ...choose ? [icon('shortcut')] : withCustomEmoji(emoji ?? sign)),
         isPerson(text) ? nameElement(text) : make('bdi', {}, text, takes ? make('i', {}, ` ${takes}`) : null),
         note ? make('bdi', { class: 'suggestion-note' }, note) : null,
         botId ? make('span', { class: 'suggestion-bot' }, nameElement(botId)) : null)));
@@ -204,8 +204,9 @@ export class Suggestions {
 
   #take(index) {
     const { sign, at } = this.#begun;
-    const { text, emoji } = this.#items[index];
-    replaceIn(this.#field, { start: at, end: this.#field.selectionStart, text: `${emoji ?? sign + text} ` });
+    const { text, emoji, choose } = this.#items[index];
+    replaceIn(this.#field, { start: at, end: this.#field.selectionStart, text: choose ? '' : `${emoji ?? sign + text} ` });
     this.#close();
+    choose?.();
   }
 }

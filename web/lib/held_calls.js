@@ -20,7 +20,7 @@ export const UNHELD = { ...CALL_OPTIONS, isUnheld: true };
 
 const PROVEN_MS = 250; // a response that recent stands in for the probe
 const PAUSE_MS = 1000;
-const OF_BOTS = ['RunCommand', 'PressButton']; // their ids make them repeatable
+const OF_BOTS = ['RunCommand', 'PressButton', 'UseElement', 'UseView', 'RunShortcut']; // their ids make them repeatable
 const IRREVERSIBLE = ['EraseUser', 'PurgeChannel', 'DeleteChannel', 'DeleteEmoji', 'MakeChannelPrivate', 'FinalizeUpgrade'];
 const ANONYMOUS = ['Login', 'Register', 'RequestPasswordReset', 'ConfirmEmail'];
 
@@ -53,6 +53,7 @@ export const LABELS = new Map(Object.entries({
   'Sending a test': 'TestMail TestPush',
   'Running a command': 'RunCommand',
   'Pressing a button': 'PressButton',
+  'Using an app': 'UseElement UseView RunShortcut',
 }).flatMap(([label, methods]) => methods.split(' ').map((method) => [method, label])));
 
 /** @type {{client: Client, notify: Notify} | undefined} */

@@ -9,7 +9,7 @@ const UNSHOWN_MAX = 2 * 1024 * 1024; // of all that is about messages that are n
 const REPLIES_MAX = 1000; // counted for one message
 const REPLIERS_MAX = 3; // named beside that count
 
-const sizeOf = ({ text, payload }) => OVERHEAD + (text ?? payload ?? '').length;
+const sizeOf = ({ text, payload, layout = '' }) => OVERHEAD + (text ?? payload ?? '').length + layout.length;
 const totalOf = (messages) => [...messages.values()].reduce((sum, message) => sum + sizeOf(message), 0);
 
 export const isPlain = (message) => !message.kind || message.kind === 'MESSAGE';
@@ -40,8 +40,8 @@ export const threads = { areApart: () => true };
 
 export const staysInThread = (message) => Boolean(message.isThreadOnly) && threads.areApart();
 
-// In the timeline.
-export const hasRow = (message) => (isPlain(message) && !staysInThread(message)) || isMemberChange(message);
+// In the timeline. An interaction with a type is only for the app.
+export const hasRow = (message) => (isPlain(message) && !staysInThread(message) && !message.interaction?.type) || isMemberChange(message);
 
 function repliesOf(about) {
   const all = [...about?.replies ?? []].sort(([a], [b]) => a - b).map(([, reply]) => reply);
@@ -143,8 +143,8 @@ export class Story {
       reactions.get(text).push({ authorId, senderId, sequence });
     }
     const last = edits.at(-1);
-    const changes = isDeleted ? { text: '', payload: undefined, files: [], buttons: [] }
-      : last && { text: last.text, payload: last.payload, mentioned: last.mentioned, buttons: last.buttons };
+    const changes = isDeleted ? { text: '', payload: undefined, files: [], buttons: [], layout: undefined }
+      : last && { text: last.text, payload: last.payload, mentioned: last.mentioned, buttons: last.buttons, layout: last.layout };
     return {
       message: changes ? { ...message, ...changes } : message,
       versions: edits.length > 0 ? [message, ...edits] : [],

@@ -11,7 +11,7 @@ let isNavigating = false; // by keyboard, since the last click
 let placed = null;
 
 /** @param {EventTarget | null} target */
-const isInField = (target) => target instanceof Element && target.closest(FIELDS) !== null;
+export const isInField = (target) => target instanceof Element && target.closest(FIELDS) !== null;
 
 /** @param {Element} element */
 const unitOf = (element) => element.closest('.message') ?? element.closest('a, button');
@@ -24,7 +24,7 @@ const isIncidental = (target) => !isNavigating && [placed, null].includes(unitOf
 
 /** @param {Event} event of a key */
 export function isShortcutAllowed({ target }) {
-  if (!(target instanceof Element) || isIncidental(target)) return false;
+  if (!(target instanceof Element) || isIncidental(target) || isInField(target)) return false;
   isNavigating = true;
   return true;
 }

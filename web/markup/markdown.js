@@ -16,18 +16,24 @@ const HEADING_LEVEL_MIN = 3; // below those of the page
 
 // These would show the text after them backwards. Code keeps them, for copying; its direction is isolated.
 /** @param {string} text */
-const withoutOverrides = (text) => text.replace(/[\u202d\u202e]/g, '');
+export const withoutOverrides = (text) => text.replace(/[\u202d\u202e]/g, '');
 
 // Such a link sends no referrer, and gives the other site no access to the page.
 /** @type {(link: {href: string, needsGap?: boolean}, ...children: Piece[]) => HTMLElement} */
-const linkTo = ({ href, needsGap }, ...children) =>
+export const linkTo = ({ href, needsGap }, ...children) =>
   make('a', { href, target: '_blank', rel: 'noopener noreferrer', ...needsGap && { class: 'link-apart' } }, ...children);
 
 /** @param {string} href */
 const isOfThisPage = (href) => href.split(/[?#]/, 1)[0] === globalThis.location?.href.split(/[?#]/, 1)[0];
 
-/** @type {(token: Token) => HTMLElement} */
-function codeBlock({ content, info: language }) {
+/** @type {(link: {href: string, host: string, isMisleading: boolean}, label: Piece[]) => HTMLElement} */
+export function labelledLink(link, label) {
+  if (link.isMisleading) return make('span', {}, make('bdi', {}, ...label), ' (', linkTo(link, link.href), ')');
+  return linkTo(link, make('bdi', {}, ...label), ...isOfThisPage(link.href) ? [] : [' ', make('span', { class: 'link-host' }, link.host)]);
+}
+
+/** @type {(token: {content: string, info?: string}) => HTMLElement} */
+export function codeBlock({ content, info: language }) {
   const code = make('code', {}, content);
   if (language) imported(() => import('./highlight.js')).then(({ highlight }) => highlight(code, language), () => {}); // else it stays plain
   return make('div', { class: 'code-block' },
@@ -90,10 +96,7 @@ class Drawing {
       case 'emoji': return emojiElement(content);
       case 'reference': return this.#refer(meta);
       case 'address': return linkTo(meta, meta.shown);
-      case 'labelled':
-        if (meta.isMisleading) return make('span', {}, make('bdi', {}, ...this.inline(meta.label, { isLabel: true })), ' (', linkTo(meta, meta.href), ')');
-        return linkTo(meta, make('bdi', {}, ...this.inline(meta.label, { isLabel: true })),
-          ...isOfThisPage(meta.href) ? [] : [' ', make('span', { class: 'link-host' }, meta.host)]);
+      case 'labelled': return labelledLink(meta, this.inline(meta.label, { isLabel: true }));
       default: return withoutOverrides(content);
     }
   }

@@ -37,6 +37,7 @@ export function chooseAction({ element, thread }, view, photo) {
   const partners = new Map(); // the sheet has no room for more rows
   if (offered.delete('forward')) partners.set('copy', item('forward', 'Forward'));
   if (offered.delete('remind')) partners.set('save', item('remind', 'Remind me', 'clock'));
+  if (offered.has('pin') && offered.delete('shortcut')) partners.set('pin', item('shortcut', 'App shortcuts'));
   const mayDelete = offered.delete('delete');
   dialog.append(make('div', { class: 'sheet-body' },
     make('p', { class: 'sheet-subject' }, nameElement(authorOf(message)), ' ', make('bdi', {}, ...withCustomEmoji(attributedWords(view)))),

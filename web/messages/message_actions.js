@@ -13,7 +13,7 @@ import { nameText } from '../people/names.js';
 import { onDemand } from '../lib/on_demand.js';
 import { withPending } from './pending_changes.js';
 import { authorOf, threads } from '../lib/story.js';
-import { isShortcutAllowed, placeFocus } from '../lib/typing_focus.js';
+import { isInField, isShortcutAllowed, placeFocus } from '../lib/typing_focus.js';
 
 const COPIED_MS = 1500;
 const KEYS = { e: 'edit', r: 'reply', q: 'quote', t: 'thread', u: 'unread', '+': 'react', c: 'copy', f: 'forward', p: 'pin', s: 'save', Delete: 'delete' };
@@ -80,9 +80,11 @@ export class MessageActions {
   #onFlag; // ('pin' or 'save', sequence) toggles it
   #onForward;
   #onRemind;
+  #withViews;
   #versions;
 
-  constructor({ timeline, composer, change, onFlag, onForward, onRemind }) {
+  constructor({ timeline, composer, change, onFlag, onForward, onRemind, withViews }) {
+    this.#withViews = withViews;
     this.#onRemind = onRemind;
     this.#onForward = onForward;
     this.#onFlag = onFlag;
@@ -93,7 +95,7 @@ export class MessageActions {
     const app = byId('app');
     app.addEventListener('click', (event) => this.#clicked(event));
     app.addEventListener('keydown', (event) => this.#pressed(event));
-    onLongPress(app, (target) => this.#rows.rowOf(target), (row, target) => withSheet((sheet) => this.#offer(row, photoAt(target), sheet)));
+    onLongPress(app, (target) => !isInField(target) && this.#rows.rowOf(target), (row, target) => withSheet((sheet) => this.#offer(row, photoAt(target), sheet)));
     browsePhotosOf(timeline);
     // Only the message with the focus has its buttons in the order of the Tab key.
     for (const [type, tabIndex] of [['focusin', 0], ['focusout', -1]]) {
@@ -131,7 +133,7 @@ export class MessageActions {
   #pressed(event) {
     const row = this.#rows.rowOf(event.target);
     const element = row?.element ?? event.target.closest('.message.is-private');
-    if (!element || !isPlainKey(event)) return;
+    if (!element || !isPlainKey(event) || isInField(event.target)) return;
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step) {
       event.preventDefault();
@@ -161,6 +163,7 @@ export class MessageActions {
     else if (action === 'copy') copyBy(button, linkTo(row));
     else if (action === 'forward') this.#onForward({ channelId: row.transcript.channelId, view: viewOf(row), isCurrent: () => this.#isCurrent(row) });
     else if (action === 'remind') this.#onRemind(placeOf(row.transcript.channelId, row.message));
+    else if (action === 'shortcut') this.#withViews(({ shortcuts }) => this.#asking(row, 'shortcuts-dialog', shortcuts.offer({ channelId: row.transcript.channelId, sequence }, attributedWords(viewOf(row)))));
     else if (action === 'unread') this.#timeline.markUnread(row);
     else if (action === 'pin' || action === 'save') this.#onFlag(action, sequence);
     else if (action === 'jump') askWhereToJump(this.#timeline);

@@ -73,6 +73,7 @@ export class MessageRows {
   #channelOf;
   /** @type {(sequence: number) => {isPinned: boolean, isSaved: boolean} | null} null: neither is offered */
   flagsOf = () => null;
+  hasShortcuts = false; // some app has one for messages
   /** @type {WeakMap<Element, Row>} */
   #byElement = new WeakMap();
   /** @type {(box: HTMLElement) => void} fills the box below a text that may link to messages */
@@ -142,7 +143,7 @@ export class MessageRows {
       view,
       place: { channelId: transcript.channelId },
       isOwn: this.#memory.isOwn(message),
-      may: { answer: canSend, post: this.#allows('post'), edit: canEdit, delete: canDelete, isInThread: thread > 0, hasThreads: threads.areApart(), ...keeping },
+      may: { answer: canSend, post: this.#allows('post'), edit: canEdit, delete: canDelete, isInThread: thread > 0, hasThreads: threads.areApart(), shortcut: this.hasShortcuts, ...keeping },
       flags: [this.#originOf(row), flags?.isPinned && 'Pinned', flags?.isSaved && 'Saved for later'].filter(Boolean).join(' · '),
       me: this.#person.name,
       quote: isQuoting ? { ...transcript.quoteOf(target), link: (root ? threadHash : messageHash)(transcript.channelId, root || target), isThread: root > 0 } : null,

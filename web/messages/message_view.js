@@ -29,8 +29,13 @@ const SIGN_PART = String.raw`[\p{Emoji_Modifier}\u200d\ufe0f\p{Extended_Pictogra
 // The lookahead keeps a run of signs whole. Without it, a text that does not match is tried in every division.
 const ONLY_SIGNS = new RegExp(String.raw`^(?:(?:\p{Extended_Pictographic}${SIGN_PART}*(?!${SIGN_PART})|\p{Regional_Indicator}{2})\s?){1,6}$`, 'u');
 
-// apps/apps.js draws them.
-export const botButtons = { elementOf: /** @type {(place: any, message: any) => HTMLElement | null} */ (() => null) };
+/** @typedef {(box: HTMLElement, place: any, message: any, plain: () => HTMLElement | null) => void} ShowBlocks `plain` draws its text */
+
+// apps/apps.js and views/views_start.js draw them.
+export const botButtons = { elementOf: /** @type {(place: any, message: any) => HTMLElement | null} */ (() => null), showBlocks: /** @type {ShowBlocks} */ (() => {}) };
+
+// The buttons that a node derives from blocks lack their rows and their `confirm`, and are never shown.
+export const hasBlocks = ({ layout = '' }) => /"(blocks|attachments)"\s*:\s*\[\s*\{/.test(layout);
 
 function textOf(message) {
   if (typeof message.text === 'string') return message.text;
@@ -39,7 +44,8 @@ function textOf(message) {
 }
 
 // A #channel that the page does not know yet has no address: see linkChannels().
-function reference({ text, name, channelId, userId, groupId, isEveryone }, me) {
+/** @type {(found: any, me: string) => HTMLElement} */
+export function reference({ text, name, channelId, userId, groupId, isEveryone }, me) {
   if (groupId) return isGuest() ? make('span', {}, text) : groupMention(groupId);
   if (userId) {
     const attributes = { href: `#/@${encodeURIComponent(userId)}`, title: `@${userId}`, dir: 'auto', 'data-mention': userId };
@@ -68,7 +74,7 @@ export function linkChannels() {
 
 // Limits the combining marks of a character to 30, as Unicode's stream-safe format does. Their layout takes
 // quadratic time.
-const withFewMarks = (text) => text.replace(/([\p{M}\p{Cf}]{30})[\p{M}\p{Cf}]+/gu, '$1');
+export const withFewMarks = (text) => text.replace(/([\p{M}\p{Cf}]{30})[\p{M}\p{Cf}]+/gu, '$1');
 
 // The nodes of a text as the person `me` sees it.
 export function textNodes(text, me, options = {}) {
@@ -221,6 +227,7 @@ function makeActions(may, hasVersions) {
     action('forward', 'Forward', 'F', OPENS_DIALOG),
     may.save ? action('remind', 'Remind me', '', OPENS_DIALOG) : null,
     may.save ? action('save', may.save, 'S') : null, may.pin ? action('pin', may.pin, 'P') : null,
+    may.shortcut ? action('shortcut', 'App shortcuts', '', OPENS_DIALOG) : null,
     inChannel('unread', 'Mark as unread', 'U'), may.delete ? action('delete', 'Delete', 'Del', OPENS_DIALOG) : null);
 }
 
@@ -291,17 +298,22 @@ export function fillMessage(element, { view, place, isOwn, may, me, quote, threa
   const quoted = quote !== null && quoteWords(quote);
   const version = `${versions.at(-1)?.sequence} ${pending?.editId} ${!asRead.mentioned}`;
   let previews = null;
+  const isRich = hasBlocks(message);
   const shown = setParts(body.firstChild, [
     ['quote', quoted, () => quoteOf(quote, quoted)],
-    ['text', isDeleted ? `deleted ${isErased}` : version, () => (isDeleted ? tombstone(isErased) : editedContent(view, me))],
+    ['text', isDeleted ? `deleted ${isErased}` : !isRich && version, () => (isDeleted ? tombstone(isErased) : editedContent(view, me))],
+    ['blocks', isRich, () => make('div', { class: 'bot-layout' })], // it outlasts edits, with what was typed into it
     ['files', message.files?.length > 0, () => attachmentsElement(message.files)],
     ['previews', LINK_WITH_PLACE.test(message.text ?? '') && version, () => { previews = make('div'); return previews; }],
-    ['buttons', message.buttons?.length > 0 && JSON.stringify(message.buttons), () => botButtons.elementOf(place, message)],
+    ['buttons', !isRich && message.buttons?.length > 0 && JSON.stringify(message.buttons), () => botButtons.elementOf(place, message)],
     ['flags', !isDeleted && flags !== '' && flags, () => make('div', { class: 'edited is-apart flags' }, flags)],
     ['reactions', reactions.length > 0, () => make('div', { class: 'reactions' })],
     ['pending', Boolean(pending) && `${pending.note} ${pending.editId}`, () => pendingNote(pending)],
     ['thread', threadLink !== '' && replies.count > 0 && JSON.stringify(replies), () => threadLinkOf(replies, threadLink)],
   ]);
+  const blocks = shown.get('blocks');
+  if (isRich && blocks.version !== version) botButtons.showBlocks(blocks.node, place, message, () => editedContent(view, me));
+  blocks.version = version;
   if (reactions.length > 0) showReactions(shown.get('reactions').node, reactions, { me, mayReact: may.answer });
   const actionsKey = may !== null && `${Object.values(may)} ${versions.length > 0}`;
   setParts(body, [['actions', !isDeleted && actionsKey, () => actionsOf(actionsKey, may, versions.length > 0)]]);

@@ -12,7 +12,7 @@ import { ThreadReading } from './thread_reading.js';
 import { TimelineBar } from './timeline_bar.js';
 import { labelOf } from '../people/channel_names.js';
 import { refusalOf } from '../policy/rules.js';
-import { placeFocus } from '../lib/typing_focus.js';
+import { isInField, placeFocus } from '../lib/typing_focus.js';
 import { Panel, isPhone, threadCovers } from '../lib/panel.js';
 import { actions, followThread, markRead } from '../store/actions.js';
 import { dropRepeat, replaceAddress } from '../lib/trail.js';
@@ -143,7 +143,7 @@ export class ThreadPanel {
   #pressed(event) {
     // What is typed after a click in the thread is meant for the thread.
     const isTyped = /^(\S|Dead|Process)$/u.test(event.key) && (event.key === 'v' || !(event.ctrlKey || event.metaKey));
-    if (isTyped && messageBox.isBesideThread) this.#takeBox();
+    if (isTyped && messageBox.isBesideThread && !isInField(event.target)) this.#takeBox();
     if (event.defaultPrevented || event.key !== 'ArrowUp' || event.target !== this.#scroller || event.altKey) return;
     event.preventDefault();
     /** @type {HTMLElement | undefined} */ (this.#thread?.list.lastElementChild)?.focus();

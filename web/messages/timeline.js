@@ -151,7 +151,7 @@ export class Timeline extends EventTarget {
 
   get #channelId() { return /** @type {any} */ (open.channelId); }
 
-  get isCovered() { return byId('conversation').inert; }
+  get isCovered() { return byId('conversation').inert || this.#region.inert; }
 
   get channelId() { return this.#channelId; }
 

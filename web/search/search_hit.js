@@ -3,7 +3,7 @@ import { icon, make } from '../lib/dom.js';
 import { plainName } from '../files/file_words.js';
 import { fullTime } from '../lib/format.js';
 import { placeOf } from '../messages/message_rows.js';
-import { botButtons, dayAndTime, editorNote } from '../messages/message_view.js';
+import { botButtons, dayAndTime, editorNote, hasBlocks } from '../messages/message_view.js';
 import { nameElement, senderNote } from '../people/names.js';
 import { phrasesToMark } from './search_marks.js';
 import { lineOf, snippetNodes } from './search_snippet.js';
@@ -31,5 +31,5 @@ export function hitElement({ channelId, message, text, editorId }, phrases, chan
     nameElement(authorOf(message), { className: 'hit-author' }), ' ', senderNote(message), ' ',
     editorId ? make('span', { class: 'edited' }, 'edited', ...editorNote(editorId)) : null,
     line ? make('span', { class: 'hit-text', dir: 'auto' }, ...snippetNodes(line, marked, message.mentioned)) : null, ...files),
-  message.buttons?.length ? botButtons.elementOf({ channelId, isCard: true }, message) : null);
+  message.buttons?.length && !hasBlocks(message) ? botButtons.elementOf({ channelId, isCard: true }, message) : null);
 }

@@ -11,6 +11,7 @@ export const session = store.record({ name: 'session', isPersisted: true }, {
   hello: /** @type {Record<string, unknown> | null} */ (null),
   organization: /** @type {{name: string, logoUrl: string} | null} */ (null),
   appIds: /** @type {string[]} */ ([]), // for a guest, whom GetUsers does not tell who is a bot
+  apps: /** @type {import('../apps/bot_commands.js').App[] | null} */ (null),
   notifications: /** @type {import('../notifications/hours.js').Settings | null} */ (null),
   hasMail: false,
   hasScheduled: false,

@@ -59,7 +59,7 @@ test('every write of the web UI is queued, held, or made in the background', () 
   const methods = readdirSync(new URL('../../../web', import.meta.url), { recursive: true }).filter((path) => path.endsWith('.js'))
     .flatMap((path) => [...read(path).matchAll(/(?:call\(|\(client, )'([A-Z][a-z]\w+)'/g)].map(([, method]) => method));
   const queued = 'FollowThread JoinChannel LeaveChannel MarkRead OpenDirect SetChannelSettings SetNotifications SetPinned SetPreference SetStatus SetTopic';
-  const background = 'DiscardUpload GetPushKey Logout RegisterPush RenewSession SendSignal UnregisterPush';
+  const background = 'DiscardUpload GetPushKey Logout OpenHome RegisterPush RenewSession SendSignal UnregisterPush';
   assert.deepEqual(new Set(methods.filter((method) => !reads.includes(`'${method}'`) && !LABELS.has(method))), new Set(`${queued} ${background}`.split(' ')));
 });
 

@@ -1,0 +1,41 @@
+// The frame of whatever dialog an app fills. Its band names the app, so that it cannot pass for one of the chat's own.
+import { make } from '../lib/dom.js';
+import { button } from '../lib/forms.js';
+import { avatar, nameElement } from '../people/names.js';
+import { lineOf } from './inline.js';
+import { objectNodes, paragraph } from './texts.js';
+
+const CONFIRM_ELEMENTS_MAX = 300;
+
+let lastId = 0;
+
+/** An app's own ids never become those of the document. */
+export const newId = () => `block-${lastId += 1}`;
+
+/**
+ * Opens a modal dialog, which is removed when it closes.
+ * @type {(botId: string, title: HTMLElement, content: HTMLElement, corner?: HTMLElement) => HTMLDialogElement}
+ */
+export function openAppDialog(botId, title, content, corner) {
+  title.id = newId();
+  const source = make('p', { id: newId() }, nameElement(botId, { withId: true }), ' ', make('small', {}, 'This comes from an app, which gets your answers.'));
+  const dialog = make('dialog', { class: 'app-dialog', 'aria-labelledby': title.id, 'aria-describedby': source.id },
+    make('div', { class: 'app-band' }, avatar(botId), source, corner), content);
+  dialog.addEventListener('close', () => dialog.remove());
+  document.body.appendChild(dialog).showModal();
+  return dialog;
+}
+
+/** @type {(botId: string, confirm: import('./json.js').Json) => Promise<boolean>} Takes an element's `confirm`, or an attachment's. */
+export function confirmedForApp(botId, confirm) {
+  const title = make('h2', { dir: 'auto' }, lineOf(confirm.title) || 'Are you sure?');
+  const text = Object.assign(paragraph(objectNodes(confirm.text, { left: CONFIRM_ELEMENTS_MAX })), { id: newId() });
+  const deny = button(lineOf(confirm.deny ?? confirm.dismiss_text) || 'Cancel', () => dialog.close());
+  const agree = button(lineOf(confirm.confirm ?? confirm.ok_text) || 'OK', () => dialog.close('yes'), confirm.style === 'danger' ? 'button danger' : 'button primary');
+  // The second half of a double click may land on it.
+  agree.addEventListener('click', (event) => { if (event.detail > 1) event.stopImmediatePropagation(); }, { capture: true });
+  const dialog = openAppDialog(botId, title, make('div', { class: 'app-form' }, make('div', { class: 'app-body' }, title, text), make('div', { class: 'app-foot' }, deny, agree)));
+  dialog.setAttribute('aria-describedby', `${dialog.getAttribute('aria-describedby')} ${text.id}`);
+  deny.focus();
+  return new Promise((done) => { dialog.addEventListener('close', () => done(dialog.returnValue === 'yes')); });
+}

@@ -1,0 +1,100 @@
+// The elements into which a text, a number, a date or a time is entered.
+import { isOfInputMethod } from '../lib/composition.js';
+import { make } from '../lib/dom.js';
+import { wellFormed } from '../lib/text.js';
+import { dateOf, lineOf, localIso } from './inline.js';
+import { listOf, objectsOf, stringOf } from './json.js';
+import { plainOf } from './rich_text.js';
+
+/** @typedef {import('./controls.js').Maker} Maker */
+/** @typedef {import('./json.js').Json} Json */
+
+const CHARACTERS_MAX = 3000; // as in node/blocks/blocks.h
+const TYPING_PAUSE_MS = 500;
+
+/** @type {(field: HTMLInputElement, name: string, initial: unknown) => import('./controls.js').Control} */
+const controlOf = (field, name, initial) => ({
+  node: field,
+  field,
+  name,
+  initial: [stringOf(initial)],
+  get: () => (field.value.trim() === '' ? [] : [wellFormed(field.value)]),
+  set: ([value = '']) => { field.value = value; },
+  problem: () => field.validationMessage,
+});
+
+/** @type {(field: HTMLInputElement, spec: Json) => string} Too long a text is refused and not cut, so that no paste loses its end. */
+function problemOf({ type, value, validationMessage }, spec) {
+  const { length } = [...value];
+  const [min, max] = [Number(stringOf(spec.min_length)), Math.min(Number(stringOf(spec.max_length)) || CHARACTERS_MAX, CHARACTERS_MAX)];
+  if (length > max) return `Use at most ${max.toLocaleString()} characters. This has ${length.toLocaleString()}.`;
+  if (length > 0 && length < min) return `Use at least ${min.toLocaleString()} characters.`;
+  return type === 'url' && !/^(https?:\/\/\S+)?$/i.test(value) ? 'Enter an address that begins with https:// or http://.' : validationMessage;
+}
+
+/** @type {(type: string) => Maker} */
+export const textInput = (type) => (spec, { isDispatched, commit }) => {
+  const isRich = spec.type === 'rich_text_input';
+  const range = type === 'number' && { min: stringOf(spec.min_value), max: stringOf(spec.max_value), step: spec.is_decimal_allowed ? 'any' : '1' };
+  const common = { dir: 'auto', autocomplete: 'off', placeholder: lineOf(spec.placeholder) || null };
+  const field = spec.multiline || isRich ? make('textarea', { rows: '3', ...common }) : make('input', { type, ...common, ...range });
+  const triggers = isDispatched ? listOf(spec.dispatch_action_config?.trigger_actions_on ?? ['on_enter_pressed']) : [];
+  let timer = 0;
+  field.addEventListener('input', () => {
+    clearTimeout(timer);
+    if (triggers.includes('on_character_entered')) timer = window.setTimeout(() => { if (!problemOf(field, spec)) commit(); }, TYPING_PAUSE_MS);
+  });
+  field.addEventListener('keydown', (/** @type {KeyboardEvent} */ event) => {
+    if (event.key !== 'Enter' || event.shiftKey || isOfInputMethod(event) || !triggers.includes('on_enter_pressed')) return;
+    event.preventDefault();
+    clearTimeout(timer);
+    if (!event.repeat) commit();
+  });
+  const lines = objectsOf(spec.initial_value?.elements).flatMap((part) => (part.type === 'rich_text_list' ? objectsOf(part.elements) : part));
+  return {
+    ...controlOf(field, 'Text', isRich ? lines.map(plainOf).join('\n') : spec.initial_value),
+    problem: () => problemOf(field, spec),
+    note: triggers.includes('on_enter_pressed') ? 'Press Enter to send this.' : '',
+  };
+};
+
+/** @type {(type: string, slot: import('./controls.js').Slot) => HTMLInputElement} While it is typed, each digit makes another valid date. */
+function pickerField(type, { commit }) {
+  const field = make('input', { type, max: { date: '9999-12-31', 'datetime-local': '4999-12-31T23:59' }[type] });
+  let [isKeyDown, isChanged] = [false, false];
+  const finish = () => {
+    if (isChanged) commit();
+    [isKeyDown, isChanged] = [false, false];
+  };
+  field.addEventListener('keydown', (/** @type {KeyboardEvent} */ { key }) => {
+    isKeyDown = true;
+    if (key === 'Enter' || key === ' ') finish();
+  });
+  field.addEventListener('keyup', () => { isKeyDown = false; });
+  field.addEventListener('blur', finish);
+  field.addEventListener('change', () => {
+    isChanged = true;
+    if (!isKeyDown) finish();
+  });
+  return field;
+}
+
+/** @type {Maker} */
+export const datePicker = (spec, slot) => controlOf(pickerField('date', slot), 'Date', spec.initial_date);
+
+/** @type {Maker} */
+export const timePicker = (spec, slot) =>
+  ({ ...controlOf(pickerField('time', slot), 'Time', spec.initial_time), note: spec.timezone ? `Time zone: ${lineOf(spec.timezone)}` : '' });
+
+/** @type {Maker} Its value is in Unix seconds. */
+export function momentPicker(spec, slot) {
+  const field = pickerField('datetime-local', slot);
+  return {
+    ...controlOf(field, 'Date and time', spec.initial_date_time),
+    get: () => (field.value ? [String(new Date(field.value).getTime() / 1000)] : []),
+    set([seconds]) {
+      const date = dateOf(seconds);
+      field.value = date ? localIso(date) : '';
+    },
+  };
+}

@@ -1,0 +1,47 @@
+// Draws the layouts of messages.
+import { messageKey } from '../apps/interactions.js';
+import { objectsOf, parseObject, stringOf } from '../blocks/json.js';
+import { CALL_OPTIONS } from '../lib/forms.js';
+import { LiveBlocks } from './live_blocks.js';
+
+export class Layouts {
+  #parts;
+  /** @type {WeakMap<Element, LiveBlocks>} */
+  #shown = new WeakMap();
+  /** @type {(() => void)[]} */
+  #late = [];
+
+  /** @param {import('../app.js').Parts} parts */
+  constructor(parts) { this.#parts = parts; }
+
+  /** @type {import('../messages/message_view.js').ShowBlocks} */
+  show(box, place, { sequence, authorId, layout }, plain) {
+    const { apps, client } = this.#parts;
+    const { channelId } = place;
+    const { blocks, attachments, text } = parseObject(layout);
+    const hasBlocks = objectsOf(blocks).length > 0;
+    if (!hasBlocks && objectsOf(attachments).length === 0) {
+      box.replaceChildren(plain() ?? '');
+      return;
+    }
+    const live = this.#shown.get(box) ?? new LiveBlocks(apps, { key: messageKey(channelId, sequence), botId: authorId, place },
+      (request) => client.call('UseElement', { channelId, sequence, ...request }, CALL_OPTIONS));
+    this.#shown.set(box, live);
+    // Beside blocks, the text is only for notifications.
+    live.surface.show({ blocks: hasBlocks || !stringOf(text) ? blocks : [{ type: 'section', text: { type: 'mrkdwn', text } }], attachments });
+    if (!box.contains(live.status)) box.replaceChildren(live.surface.element, live.status);
+    live.refresh();
+  }
+
+  /** @param {() => void} show for a row that was drawn before this part had loaded. All of them share one reflow. */
+  showLate(show) {
+    if (this.#late.push(show) > 1) return;
+    const { timeline } = this.#parts;
+    queueMicrotask(() => {
+      timeline.keepingPlace(() => this.#late.splice(0).forEach((late) => late()));
+      timeline.scheduleSettle();
+    });
+  }
+
+  refresh() { for (const box of document.querySelectorAll('.bot-layout')) this.#shown.get(box)?.refresh(); }
+}

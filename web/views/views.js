@@ -1,0 +1,22 @@
+// The part that draws apps' blocks and views.
+import { openAppList } from './app_list.js';
+import { Home } from './home.js';
+import { Layouts } from './layouts.js';
+import { Shortcuts } from './shortcuts.js';
+import { Triggers } from './triggers.js';
+
+export class Views {
+  #parts;
+
+  /** @param {import('../app.js').Parts} parts */
+  constructor(parts) {
+    this.#parts = parts;
+    this.layouts = new Layouts(parts);
+    this.triggers = new Triggers(parts);
+    this.home = new Home(parts);
+    this.shortcuts = new Shortcuts(parts);
+    parts.apps.onRefresh = () => { for (const follower of [this.layouts, this.home, this.shortcuts]) follower.refresh(); };
+  }
+
+  browse() { openAppList(this.#parts, this); }
+}
