@@ -158,6 +158,9 @@ const WITHOUT_TOKEN = new Set(['Login', 'Register', 'SuggestUserId']);
 // These need no login either, but use the client's connection if it is open.
 const ALSO_WITHOUT_TOKEN = new Set(['ConfirmEmail', 'GetLoginOptions', 'GetLogo', 'GetOrganization', 'RequestPasswordReset', 'StopMail']);
 
+// A read that waits for a change says nothing about the link.
+const isTimed = (call) => call.isSent && isReading(call) && !call.params?.waitMs;
+
 // Returns whether this call may be repeated without a visible effect.
 function isRepeatable(method, params) {
   if (method === 'Login') return !(params?.secondFactor || params?.second_factor); // a code works only once
@@ -1522,7 +1525,7 @@ export class Client {
       call.timer = setTimeout(() => this.#expire(call, addedMs + SLOW_MS), SLOW_MS);
       return;
     }
-    if (call.isSent && isReading(call)) this.#overdue ??= { id: call.id, sentAt: call.sentAt };
+    if (isTimed(call)) this.#overdue ??= { id: call.id, sentAt: call.sentAt };
     this.#take(call.id)?.reject(call.wasSent ? this.#timeoutError(call.method) : this.#notConnectedError());
     this.#leaveIfMute(call);
   }
@@ -1595,7 +1598,7 @@ export class Client {
     const call = this.#take(id);
     if (!call) return;
     if (!error) {
-      if (call.isSent && isReading(call)) this.#measure(call);
+      if (isTimed(call)) this.#measure(call);
       if (unchanged) {
         call.resolve({ isChanged: false, tag: call.tag });
         return;
