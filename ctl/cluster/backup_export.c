@@ -128,6 +128,36 @@ struct extras_memory {
     Raftogram__V1__Button *links[MESSAGE_BUTTONS_MAX];
 };
 
+static void describe_rich_parts(const struct message_extras *extras,
+                                Raftogram__V1__StoredMessage *row)
+{
+    if (extras->layout != NULL) {
+        row->form_case = RAFTOGRAM__V1__STORED_MESSAGE__FORM_LAYOUT;
+        row->layout = unconst(extras->layout);
+    }
+    if (extras->stream_part == STREAM_PART_START) {
+        row->streaming_case = RAFTOGRAM__V1__STORED_MESSAGE__STREAMING_IS_STREAMING;
+        row->is_streaming = true;
+    } else if (extras->stream_part == STREAM_PART_END) {
+        row->streaming_case = RAFTOGRAM__V1__STORED_MESSAGE__STREAMING_IS_STREAM_END;
+        row->is_stream_end = true;
+    }
+    if (extras->thread_sequence != 0 && extras->has_interaction) {
+        row->interaction->thread_case = RAFTOGRAM__V1__INTERACTION__THREAD_THREAD_SEQUENCE;
+        row->interaction->thread_sequence = extras->thread_sequence;
+    } else if (extras->thread_sequence != 0) {
+        row->subject_thread_case =
+            RAFTOGRAM__V1__STORED_MESSAGE__SUBJECT_THREAD_ABOUT_THREAD_SEQUENCE;
+        row->about_thread_sequence = extras->thread_sequence;
+    }
+    if (extras->has_interaction && extras->interaction.type != NULL) {
+        row->interaction->kind_case = RAFTOGRAM__V1__INTERACTION__KIND_TYPE;
+        row->interaction->type = unconst(extras->interaction.type);
+        row->interaction->content_case = RAFTOGRAM__V1__INTERACTION__CONTENT_DETAILS;
+        row->interaction->details = unconst(extras->interaction.details);
+    }
+}
+
 static void describe_extras(const struct message *message, struct extras_memory *memory,
                             Raftogram__V1__StoredMessage *row)
 {
@@ -148,6 +178,7 @@ static void describe_extras(const struct message *message, struct extras_memory 
         row->subject_case = RAFTOGRAM__V1__STORED_MESSAGE__SUBJECT_ABOUT_CHANNEL_ID;
         row->about_channel_id = unconst(extras.about_channel_id);
     }
+    describe_rich_parts(&extras, row);
     row->n_buttons = extras.button_count;
     row->buttons = memory->links;
     for (size_t i = 0; i < extras.button_count; i++) {

@@ -264,6 +264,7 @@ static enum transcript_state take_entry(struct transcript *transcript)
             return TRANSCRIPT_FAILED;
         }
         transcript->entry = *entry;
+        transcript->entry.form_case = RAFTOGRAM__V1__STORED_MESSAGE__FORM__NOT_SET; /* it is text */
         transcript->editor_id = transcript->is_edited ? transcript->editor : NULL;
         if (transcript->is_edited) {
             transcript->entry.payload =

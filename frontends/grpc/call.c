@@ -109,7 +109,11 @@ static enum dispatch_request_size request_size_of(const struct dispatch_method *
 bool grpc_frontend_is_too_large(const struct grpc_frontend *frontend,
                                 const struct dispatch_method *method, size_t size)
 {
-    return size > frontend->request_bytes_max && request_size_of(method) == DISPATCH_REQUEST_PLAIN;
+    enum { LAYOUT_BYTES_MAX = 3 * (256 << 10) }; /* with the escapes of a JSON string */
+    const bool may_have_layout = method != NULL && (method->id == DISPATCH_SEND_MESSAGE ||
+                                                    method->id == DISPATCH_SCHEDULE_MESSAGE);
+    return size > (size_t)frontend->request_bytes_max + (may_have_layout ? LAYOUT_BYTES_MAX : 0) &&
+           request_size_of(method) == DISPATCH_REQUEST_PLAIN;
 }
 
 void grpc_frontend_refuse_large(void *context, struct h2_call *stream, uint64_t size)

@@ -1,9 +1,10 @@
 /* The members are those of the event and response types of Slack's SDK. */
 #include "slack/message_json.h"
 
+#include "base/errors.h"
+#include "blocks/layout.h"
 #include "common/transcript.h"
 #include "markup/markup.h"
-#include "slack/content.h"
 #include "slack/objects.h"
 
 #include <strings.h>
@@ -128,15 +129,58 @@ static json_t *blocks_json(const Raftogram__V1__StoredMessage *version, json_t *
     return json_pack("{so}", "blocks", blocks);
 }
 
+static json_t *text_json(const Raftogram__V1__StoredMessage *version, const json_t *channels)
+{
+    struct buf text = {0};
+    slack_append_text(version, channels, &text);
+    return json_pack("{so}", "text", slack_take_string(&text));
+}
+
+/* A layout may have any other member, such as `user`, which must not replace ours. */
+static json_t *layout_json(const char *text)
+{
+    static const char *const names[] = {"text", "blocks", "attachments", "metadata", "mrkdwn"};
+    json_t *layout = NULL;
+    json_t *members =
+        blocks_parse(bytes_of_text(text), &layout) != ERR_NOMEM ? json_object() : NULL;
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        json_t *value = json_object_get(layout, names[i]);
+        if (value != NULL && !json_is_null(value)) {
+            members = slack_merge(members, json_pack("{sO}", names[i], value));
+        }
+    }
+    json_decref(layout);
+    return members;
+}
+
+const char *slack_layout_of(const Raftogram__V1__StoredMessage *version)
+{
+    return version->form_case == RAFTOGRAM__V1__STORED_MESSAGE__FORM_LAYOUT ? version->layout : "";
+}
+
+json_t *slack_given_json(const Raftogram__V1__StoredMessage *version, const json_t *channels)
+{
+    const char *layout = slack_layout_of(version);
+    json_t *members = layout[0] != '\0' ? layout_json(layout) : json_object();
+    if (!layout_has_content(members)) {
+        members = slack_merge(members, text_json(version, channels));
+    }
+    if (version->n_buttons > 0 && !layout_is_drawn(members)) {
+        members = slack_merge(members, blocks_json(version, json_object_get(members, "text")));
+    }
+    return members;
+}
+
 static json_t *version_json(const struct slack_draft *draft, const json_t *channels)
 {
     const Raftogram__V1__StoredMessage *version =
         draft->edit != NULL ? draft->edit : draft->message;
-    struct buf text = {0};
-    slack_append_text(version, channels, &text);
-    json_t *members = json_pack("{so}", "text", slack_take_string(&text));
-    if (version->n_buttons > 0) {
-        members = slack_merge(members, blocks_json(version, json_object_get(members, "text")));
+    json_t *members = slack_given_json(version, channels);
+    (void)json_object_del(members, "mrkdwn");
+    if (json_object_get(members, "text") == NULL) { /* Slack derives one from blocks too */
+        members = slack_merge(members, json_object_get(members, "blocks") != NULL
+                                           ? text_json(version, channels)
+                                           : json_pack("{ss}", "text", ""));
     }
     if (draft->edit != NULL) {
         members =

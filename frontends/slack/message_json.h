@@ -18,6 +18,10 @@ struct slack_draft {
  * references. `channels` has what stands in the angle brackets for each id that may follow "#". */
 void slack_append_text(const Raftogram__V1__StoredMessage *entry, const json_t *channels,
                        struct buf *out);
+/* Returns "" if it has none. */
+const char *slack_layout_of(const Raftogram__V1__StoredMessage *version);
+/* Returns the arguments of chat.postMessage that make this message or edit. NULL without memory. */
+json_t *slack_given_json(const Raftogram__V1__StoredMessage *version, const json_t *channels);
 /* NULL without memory. */
 json_t *slack_message_json(const struct slack_draft *draft, const json_t *channels,
                            const char *base_url);

@@ -19,6 +19,7 @@
 #define CHANNELS_MAX 32              /* further words after a "#" stay text */
 #define ITEM_BYTES 2048              /* the memory of a message's JSON, apart from its content */
 #define REACTION_BYTES 512
+#define VALUE_BYTES 40          /* content is charged three times */
 #define ITEM_COST_BYTES 128     /* a message without text costs as much time as so much markup */
 #define SLICE_BYTES (16u << 10) /* of markup, after which the parser's thread serves others */
 
@@ -49,9 +50,17 @@ static struct slack_drafts *drafts_of(const struct exchange *exchange)
     return ((struct slack_messages *)exchange->owner)->drafts;
 }
 
+/* The tree of a layout takes memory for each of its values. */
 static size_t size_of(const Raftogram__V1__StoredMessage *entry)
 {
-    return entry != NULL ? protobuf_c_message_get_packed_size(&entry->base) : 0;
+    if (entry == NULL) {
+        return 0;
+    }
+    size_t value_count = 0;
+    for (const char *at = slack_layout_of(entry); *at != '\0'; at++) {
+        value_count += *at == ',' || *at == '{' || *at == '[';
+    }
+    return protobuf_c_message_get_packed_size(&entry->base) + value_count * VALUE_BYTES;
 }
 
 static void charge(struct slack_drafts *drafts, size_t size_bytes)
@@ -113,12 +122,18 @@ static struct bytes text_of(const struct slack_draft *draft)
     return (struct bytes){text.data, text.len};
 }
 
+static size_t cost_of(const struct slack_draft *draft)
+{
+    return ITEM_COST_BYTES + text_of(draft).size +
+           strlen(slack_layout_of(draft->edit != NULL ? draft->edit : draft->message));
+}
+
 static void run_slice(struct errand *errand)
 {
     struct slack_drafts *drafts = CONTAINER_OF(errand, struct slack_drafts, errand);
     for (size_t bytes = 0; bytes < SLICE_BYTES && drafts->at < drafts->count; drafts->at++) {
         drafts->work(drafts->exchange, &drafts->items[drafts->at]);
-        bytes += ITEM_COST_BYTES + text_of(&drafts->items[drafts->at]).size;
+        bytes += cost_of(&drafts->items[drafts->at]);
     }
 }
 
@@ -141,7 +156,7 @@ static void work_on_texts(struct exchange *exchange, draft_step *work, exchange_
     struct slack_drafts *drafts = drafts_of(exchange);
     size_t bytes = 0;
     for (size_t i = 0; i < drafts->count; i++) {
-        bytes += ITEM_COST_BYTES + text_of(&drafts->items[i]).size;
+        bytes += cost_of(&drafts->items[i]);
     }
     drafts->at = 0;
     drafts->work = work;

@@ -75,7 +75,11 @@ static json_t *take_name(struct buf *name)
 json_t *slack_plain_json(const char *text)
 {
     struct buf escaped = {0};
-    mrkdwn_escape(bytes_of_text(text), &escaped);
+    struct buf coded = {0};
+    markup_append_with_codes(bytes_of_text(text), &coded);
+    mrkdwn_escape(bytes_of_text(buf_text(&coded)), &escaped);
+    escaped.failed |= buf_failed(&coded);
+    buf_finish(&coded);
     return slack_take_string(&escaped);
 }
 

@@ -14,6 +14,8 @@ struct response {
     struct slack_tickets tickets;
     struct ticket_response interaction;
     struct slack_place place;
+    const char *user_id;
+    uint64_t thread_sequence; /* in which a private answer is shown; 0: none */
     char client_message_id[TICKET_CHANNEL_ID_BYTES_MAX + 32]; /* empty: a random one */
 };
 
@@ -41,19 +43,60 @@ static struct slack_send new_message(const struct response *response)
 
 /* ---- privately ---- */
 
+static void tell(struct slack_call *call)
+{
+    struct response *response = slack_state(call, &response_kind);
+    struct slack_send send = new_message(response);
+    send.target_sequence = response->thread_sequence;
+    send.is_private = strcmp(send.channel_id, response->interaction.direct_channel_id) == 0;
+    send.only_for = send.is_private ? NULL : response->user_id;
+    /* 0.2.0 would not take an id with the mark for a repeat. */
+    if (send.is_private && send.client_message_id != NULL && slack_has_layouts(call)) {
+        response->client_message_id[strlen(send.client_message_id)] = SLACK_PRIVATE_MARK;
+    }
+    slack_send(call, &send, slack_ok);
+}
+
+static void on_pressed(struct slack_call *call)
+{
+    struct response *response = slack_state(call, &response_kind);
+    const Raftogram__V1__StoredMessage *pressed = lookup_found_target(&call->exchange);
+    if (pressed != NULL) {
+        response->thread_sequence =
+            pressed->is_thread_only ? pressed->thread_sequence : pressed->about_thread_sequence;
+    }
+    tell(call);
+}
+
+/* Returns the thread in which a command was typed; 0: none. */
+static uint64_t typed_in(const Raftogram__V1__StoredMessage *message)
+{
+    return message != NULL && message->interaction != NULL ? message->interaction->thread_sequence
+                                                           : 0;
+}
+
+/* Without a thread_ts, the answer is shown where the person has acted. */
 static void on_interaction(struct slack_call *call)
 {
-    const struct response *response = slack_state(call, &response_kind);
+    struct response *response = slack_state(call, &response_kind);
     const Raftogram__V1__StoredMessage *message = lookup_found_target(&call->exchange);
     if (message == NULL) {
         slack_fail(call, "expired_url", "the interaction was deleted");
         return;
     }
-    struct slack_send send = new_message(response);
-    if (strcmp(send.channel_id, response->interaction.direct_channel_id) != 0) {
-        send.only_for = slack_copy(call, bytes_of_text(message->author_id));
+    response->user_id = slack_copy(call, bytes_of_text(message->author_id));
+    if (response->thread_sequence == 0) {
+        response->thread_sequence = typed_in(message);
     }
-    slack_send(call, &send, slack_ok);
+    if (response->thread_sequence != 0 || response->interaction.sequence == 0 ||
+        !slack_has_layouts(call)) {
+        tell(call);
+        return;
+    }
+    call->next = on_pressed;
+    call->may_fail = true;
+    lookup_target(&call->exchange, response->interaction.channel_id,
+                  response->interaction.sequence);
 }
 
 static void send_privately(struct slack_call *call)
@@ -87,20 +130,39 @@ static void on_sent(struct slack_call *call)
 
 /* ---- in the channel ---- */
 
-static void send_in_channel(struct slack_call *call)
+static bool is_in_channel(const struct slack_call *call)
 {
-    const struct response *response = slack_state(call, &response_kind);
-    struct slack_send send = new_message(response);
+    return strcmp(slack_text(call, "response_type"), "in_channel") == 0;
+}
+
+static void send_in_channel(struct slack_call *call, uint64_t target_sequence)
+{
+    struct slack_send send = new_message(slack_state(call, &response_kind));
+    send.target_sequence = target_sequence;
+    send.is_broadcast = slack_flag(call, "reply_broadcast", false);
+    send.may_fail = true;
+    slack_send(call, &send, on_sent);
+}
+
+static void on_command(struct slack_call *call)
+{
+    send_in_channel(call, typed_in(lookup_found_target(&call->exchange)));
+}
+
+static void on_thread(struct slack_call *call)
+{
+    struct response *response = slack_state(call, &response_kind);
     if (call->exchange.status.code != DISPATCH_OK) {
         fall_back(call);
         return;
     }
-    if (response->place.message != NULL) {
-        send.target_sequence = response->place.message->sequence;
-        send.is_broadcast = slack_flag(call, "reply_broadcast", false);
+    response->thread_sequence = slack_has_layouts(call) ? response->place.sequence : 0;
+    if (is_in_channel(call)) {
+        send_in_channel(call,
+                        response->place.message != NULL ? response->place.message->sequence : 0);
+    } else {
+        send_privately(call);
     }
-    send.may_fail = true;
-    slack_send(call, &send, on_sent);
 }
 
 static void find_thread(struct slack_call *call)
@@ -110,7 +172,7 @@ static void find_thread(struct slack_call *call)
         fall_back(call);
         return;
     }
-    call->next = send_in_channel;
+    call->next = on_thread;
     call->may_fail = true;
     slack_find_root(&call->exchange, &response->place, slack_text(call, "thread_ts"));
 }
@@ -118,10 +180,15 @@ static void find_thread(struct slack_call *call)
 static void send_new(struct slack_call *call)
 {
     struct response *response = slack_state(call, &response_kind);
-    if (strcmp(slack_text(call, "response_type"), "in_channel") != 0) {
+    const bool has_thread = slack_text(call, "thread_ts")[0] != '\0';
+    if (!is_in_channel(call) && !(has_thread && slack_has_layouts(call))) {
         send_privately(call);
-    } else if (slack_text(call, "thread_ts")[0] == '\0') {
-        send_in_channel(call);
+    } else if (!has_thread && response->interaction.sequence != 0) {
+        send_in_channel(call, 0);
+    } else if (!has_thread) {
+        call->next = on_command;
+        lookup_target(&call->exchange, response->interaction.direct_channel_id,
+                      response->interaction.direct_sequence);
     } else {
         call->next = find_thread;
         call->may_fail = true;
@@ -199,7 +266,8 @@ void slack_respond(struct slack_call *call, const struct ticket_response *intera
     }
     response->interaction = *interaction;
     (void)snprintf(response->client_message_id, sizeof(response->client_message_id),
-                   "ack-%s-%" PRIu64, interaction->direct_channel_id, interaction->direct_sequence);
+                   SLACK_ACK_ID_PREFIX "%s-%" PRIu64, interaction->direct_channel_id,
+                   interaction->direct_sequence);
     start(call);
 }
 

@@ -1,11 +1,11 @@
 #include "slack/send.h"
 
+#include "base/errors.h"
 #include "base/hex.h"
 #include "base/random.h"
 #include "base/unconst.h"
-#include "slack/content.h"
-
-#define PRIVATE_ANSWER_MARK 'p' /* ends its client message id */
+#include "services/blocks/blocks.h"
+#include "slack/layouts.h"
 
 struct sending {
     struct slack_send send;
@@ -13,12 +13,13 @@ struct sending {
     const char *channel_id; /* of the latest attempt */
     bool is_read;
     const char *error; /* of the content */
-    struct slack_content content;
+    bool keeps_layout;
+    struct slack_layout layout;
 };
 
 static void finish_sending(void *state)
 {
-    slack_content_finish(&((struct sending *)state)->content);
+    slack_layout_finish(&((struct sending *)state)->layout);
 }
 
 static const struct slack_state_kind sending_kind = {sizeof(struct sending), finish_sending};
@@ -37,13 +38,21 @@ bool slack_lacks_attachments(const Raftogram__V1__StoredMessage *message)
     return bytes_has_prefix(bytes_of_text(message->client_message_id), bytes_of_text("slack-"));
 }
 
+bool slack_has_flat_attachments(const Raftogram__V1__StoredMessage *message)
+{
+    return bytes_has_prefix(bytes_of_text(message->client_message_id), bytes_of_text("slack+"));
+}
+
 bool slack_is_private_answer(const Raftogram__V1__StoredMessage *message)
 {
     const struct bytes id = bytes_of_text(message->client_message_id);
+    const bool is_random =
+        id.size == SLACK_MESSAGE_ID_BYTES - 1 &&
+        (slack_lacks_attachments(message) || slack_has_flat_attachments(message));
+    const bool is_ours =
+        is_random || bytes_has_prefix(id, bytes_of_text(SLACK_ACK_ID_PREFIX "pv"));
     return message->subject_case == RAFTOGRAM__V1__STORED_MESSAGE__SUBJECT_ABOUT_CHANNEL_ID ||
-           (id.size == SLACK_MESSAGE_ID_BYTES - 1 &&
-            (slack_lacks_attachments(message) || bytes_has_prefix(id, bytes_of_text("slack+"))) &&
-            message->client_message_id[id.size - 1] == PRIVATE_ANSWER_MARK);
+           (is_ours && message->client_message_id[id.size - 1] == SLACK_PRIVATE_MARK);
 }
 
 const char *slack_sent_channel_id(struct slack_call *call)
@@ -52,23 +61,34 @@ const char *slack_sent_channel_id(struct slack_call *call)
     return sending->channel_id;
 }
 
+json_t *slack_sent_members(struct slack_call *call)
+{
+    const struct sending *sending = slack_state(call, &sending_kind);
+    return sending->layout.members;
+}
+
+bool slack_has_layouts(const struct slack_call *call)
+{
+    return blocks_are_in_use(call->session->host->dispatch);
+}
+
 static void submit(struct slack_call *call, const char *channel_id, const char *about_channel_id)
 {
     struct sending *sending = slack_state(call, &sending_kind);
     const struct slack_send *send = &sending->send;
     char id[SLACK_MESSAGE_ID_BYTES];
     slack_new_message_id(id);
-    if (json_array_size(slack_json(call, "attachments")) > 0) {
+    if (json_array_size(slack_json(call, "attachments")) > 0 && sending->layout.members == NULL) {
         id[strlen("slack")] = '+'; /* see slack_lacks_attachments() */
     }
     sending->channel_id = channel_id;
-    if (send->only_for != NULL) {
-        id[strlen(id) - 1] = PRIVATE_ANSWER_MARK;
+    if (send->only_for != NULL || send->is_private) {
+        id[strlen(id) - 1] = SLACK_PRIVATE_MARK;
     }
 
     Raftogram__V1__SendMessageRequest request = RAFTOGRAM__V1__SEND_MESSAGE_REQUEST__INIT;
     if (send->kind != RAFTOGRAM__V1__MESSAGE_KIND__DELETE) {
-        slack_content_fill(&sending->content, &request);
+        slack_layout_fill(&sending->layout, &request);
     }
     request.channel_id = unconst(channel_id);
     request.about_channel_id = unconst(about_channel_id);
@@ -77,7 +97,9 @@ static void submit(struct slack_call *call, const char *channel_id, const char *
     request.kind = send->kind;
     request.file_ids = send->file_ids;
     request.n_file_ids = send->file_count;
-    if (send->only_for == NULL) {
+    if (about_channel_id[0] != '\0') {
+        request.about_thread_sequence = send->target_sequence;
+    } else {
         request.target_sequence = send->target_sequence;
         request.in_thread =
             send->kind == RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE && send->target_sequence != 0;
@@ -119,7 +141,22 @@ static void address(struct slack_call *call)
 static void read_content(struct slack_call *call)
 {
     struct sending *sending = slack_state(call, &sending_kind);
-    sending->error = slack_content_read(&sending->content, call->arguments);
+    const struct slack_send *send = &sending->send;
+    ProtobufCMessage *found = NULL;
+    int rc = 0;
+    if (sending->keeps_layout && send->retains) {
+        rc = blocks_read_own(call->session->host->dispatch, &call->session->caller,
+                             send->channel_id, send->target_sequence, &found);
+    }
+    const Raftogram__V1__StoredMessage *previous = (const void *)found;
+    if (!sending->keeps_layout || rc == ERR_ACCESS) {
+        sending->error = slack_content_read(&sending->layout.content, call->arguments);
+    } else if (rc == 0 || rc == ERR_NOT_FOUND) {
+        sending->error = slack_layout_read(&sending->layout, call->arguments, previous);
+    } else {
+        sending->error = "internal_error";
+    }
+    protobuf_c_message_free_unpacked(found, NULL);
 }
 
 static void warn_of(struct slack_call *call, const char *warning)
@@ -137,9 +174,11 @@ static void warn_of_arguments(struct slack_call *call, const struct slack_send *
     warn_of(call, "ignored_username");
     warn_of(call, "ignored_icon_emoji");
     warn_of(call, "ignored_icon_url");
-    warn_of(call, "ignored_metadata");
+    if (json_object_get(slack_sent_members(call), "metadata") == NULL) {
+        warn_of(call, "ignored_metadata");
+    }
     warn_of(call, "ignored_file_ids");
-    if (send->only_for != NULL) {
+    if (send->only_for != NULL && send->target_sequence == 0) {
         warn_of(call, "ignored_thread_ts");
     }
     if (send->kind == RAFTOGRAM__V1__MESSAGE_KIND__EDIT &&
@@ -157,9 +196,14 @@ static void on_content(struct slack_call *call)
         return;
     }
     sending->is_read = true;
-    slack_charge(call, 2 * sending->content.text.capacity); /* the exchange keeps a copy */
-    for (size_t i = 0; i < json_array_size(sending->content.warnings); i++) {
-        slack_warn(call, json_string_value(json_array_get(sending->content.warnings, i)));
+    /* The exchange keeps a copy. */
+    slack_charge(call,
+                 2 * (sending->layout.content.text.capacity + sending->layout.encoded.capacity));
+    if (sending->layout.is_flattened) {
+        slack_warn(call, "blocks_stored_as_text");
+    }
+    for (size_t i = 0; i < json_array_size(sending->layout.content.warnings); i++) {
+        slack_warn(call, json_string_value(json_array_get(sending->layout.content.warnings, i)));
     }
     warn_of_arguments(call, &sending->send);
     address(call);
@@ -177,6 +221,9 @@ void slack_send(struct slack_call *call, const struct slack_send *send, slack_st
     if (sending->is_read || send->kind == RAFTOGRAM__V1__MESSAGE_KIND__DELETE) {
         address(call);
     } else {
+        sending->keeps_layout =
+            blocks_are_kept(call->session->host->dispatch, &call->session->caller);
+        call->is_large |= sending->keeps_layout && send->retains; /* it reads the store */
         slack_work(call, read_content, on_content);
     }
 }

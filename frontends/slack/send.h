@@ -10,9 +10,12 @@ struct slack_send {
     Raftogram__V1__MessageKind kind; /* MESSAGE, EDIT or DELETE */
     const char *channel_id;
     uint64_t target_sequence; /* of an edit, a deletion or a reply in a thread; 0: none */
+    bool retains;             /* an edit keeps what it omits; only after a read of its channel */
     bool is_broadcast;        /* the reply also appears in the channel */
-    /* Not NULL: the message goes to the direct channel with this user, and is about channel_id. */
+    /* Not NULL: the message goes to the direct channel with this user, and is about channel_id. A
+     * target_sequence is then a thread's root, and needs slack_has_layouts(). */
     const char *only_for;
+    bool is_private; /* a private answer whose channel_id is that direct channel */
     char **file_ids; /* uploads to attach; with any, the message needs no text */
     size_t file_count;
     const char *client_message_id; /* NULL: a random one */
@@ -24,14 +27,23 @@ struct slack_send {
 void slack_send(struct slack_call *call, const struct slack_send *send, slack_step *next);
 /* After it has succeeded: the channel that has the message. */
 const char *slack_sent_channel_id(struct slack_call *call);
+/* Likewise: a view of the text, blocks, attachments and metadata as they are stored. NULL: only the
+ * converted text and the buttons are. */
+json_t *slack_sent_members(struct slack_call *call);
+/* True once the cluster stores layouts, and the threads of private answers. */
+bool slack_has_layouts(const struct slack_call *call);
 
+#define SLACK_ACK_ID_PREFIX "ack-" /* before the id of a direct channel */
+#define SLACK_PRIVATE_MARK 'p'     /* ends the client message id of a private answer */
 #define SLACK_MESSAGE_ID_BYTES (sizeof("slack-") + 32)
 /* The exchange repeats a send after a change of leader, which is safe only with such an id. */
 void slack_new_message_id(char out[SLACK_MESSAGE_ID_BYTES]);
 /* True also for one about the direct channel that has it, which is stored as an ordinary message.
  */
 bool slack_is_private_answer(const Raftogram__V1__StoredMessage *message);
-/* True if the message's id shows that it was posted here, without `attachments`. */
+/* True if the message's id shows that it was posted here, with no attachments in its text. */
 bool slack_lacks_attachments(const Raftogram__V1__StoredMessage *message);
+/* True if it shows that there are some. */
+bool slack_has_flat_attachments(const Raftogram__V1__StoredMessage *message);
 
 #endif

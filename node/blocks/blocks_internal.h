@@ -48,6 +48,9 @@ int blocks_walk_block(json_t *block, size_t attachment_id,
                       int (*each)(void *context, const struct blocks_element *element),
                       void *context);
 
+/* NULL: it is unknown, or not interactive. */
+const struct element_type *element_type_of(const json_t *element);
+
 static inline bool element_has_ids(const struct element_type *type)
 {
     return type->kind == VALUE_USER || type->kind == VALUE_CHANNEL ||

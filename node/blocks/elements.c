@@ -118,7 +118,7 @@ static json_t *elements_of(const json_t *block)
     return NULL;
 }
 
-static const struct element_type *type_of(const json_t *element)
+const struct element_type *element_type_of(const json_t *element)
 {
     const char *name = blocks_member(element, "type");
     for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
@@ -140,7 +140,7 @@ int blocks_walk_block(json_t *block, size_t attachment_id,
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < blocks_item_count(elements); i++) {
         element.json = blocks_item(elements, i);
-        element.type = type_of(element.json);
+        element.type = element_type_of(element.json);
         element.action_id = blocks_member(element.json, "action_id");
         rc = element.type != NULL ? each(context, &element) : 0;
     }

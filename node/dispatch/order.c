@@ -4,6 +4,7 @@
 #include "chat/accounts/account_changes.h"
 #include "chat/accounts/account_queries.h"
 #include "dispatch/dispatch_internal.h"
+#include "dispatch/sends.h"
 
 #include <sys/param.h>
 
@@ -16,6 +17,9 @@ void call_order_init(struct call_order *order)
 static bool may_overtake(struct dispatch *dispatch, const struct call_order *order,
                          const struct principal *caller)
 {
+    if (order->offloaded != NULL) {
+        return true;
+    }
     return order->write_count > 0 && caller != NULL &&
            !account_is_unchanged(chat_account_changes(dispatch->chat), caller->standing.key,
                                  order->as_of);
@@ -30,6 +34,9 @@ static void start(struct dispatch *dispatch, struct call_order *order, struct or
     if (!place->is_counted) {
         dispatch_submit(dispatch, call);
         return;
+    }
+    if (sends_layout_bytes(call->request) >= SENDS_OFFLOADED_BYTES_MIN) {
+        order->offloaded = place;
     }
     if (order->write_count++ == 0) {
         order->as_of = chat_applied(dispatch->chat);
@@ -60,6 +67,9 @@ void call_order_end(struct dispatch *dispatch, struct call_order *order,
                     const struct ordered_call *place)
 {
     order->write_count -= place->is_counted;
+    if (order->offloaded == place) {
+        order->offloaded = NULL;
+    }
     while (!list_is_empty(&order->waiting)) {
         struct ordered_call *next = LIST_ENTRY(order->waiting.next, struct ordered_call, link);
         struct principal *caller = next->call->caller.principal;

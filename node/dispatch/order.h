@@ -10,6 +10,8 @@ struct call_order {
     struct list waiting; /* limited by the frontend's calls per connection */
     size_t write_count;  /* in flight */
     uint64_t as_of;      /* the applied index before the first of those */
+    /* One of them that passes the parser's thread, so later calls wait for it too. May be NULL. */
+    const struct ordered_call *offloaded;
 };
 
 /* Zeroed, and valid until call_order_end(). */

@@ -1,4 +1,5 @@
 /* Emoji by their short codes. */
+#include "base/text.h"
 #include "markup/markup_internal.h"
 
 #include <ctype.h>
@@ -79,7 +80,7 @@ static const char *find_name(struct bytes emoji)
 }
 
 /* Keyboards differ in whether they end an emoji with a variation selector. */
-bool markup_name_emoji(struct bytes emoji, struct buf *out)
+static const char *name_of(struct bytes emoji)
 {
     static const uint8_t selector[] = {0xef, 0xb8, 0x8f};
     uint8_t other[64];
@@ -93,6 +94,12 @@ bool markup_name_emoji(struct bytes emoji, struct buf *out)
         name = find_name((struct bytes){other, has_selector ? emoji.size - sizeof(selector)
                                                             : emoji.size + sizeof(selector)});
     }
+    return name;
+}
+
+bool markup_name_emoji(struct bytes emoji, struct buf *out)
+{
+    const char *name = name_of(emoji);
     buf_append_text(out, name != NULL ? name : "");
     return name != NULL;
 }
@@ -148,4 +155,73 @@ struct bytes markup_guess_emoji(struct bytes text)
         }
     }
     return found;
+}
+
+/* ---- emoji in a text ---- */
+
+#define SELECTOR 0xfe0f
+#define ZERO_WIDTH_JOINER 0x200d
+#define SYMBOLS_FIRST 0x2300 /* without a selector, signs such as "™" and "↔" are text */
+
+/* Returns 0 at the end, and for a malformed byte. */
+static uint32_t take_point(const char **at, const char *end)
+{
+    if (*at == end) {
+        return 0;
+    }
+    const struct bytes character = {*at,
+                                    bytes_utf8_character((struct bytes){*at, (size_t)(end - *at)})};
+    *at += character.size > 0 ? character.size : 1;
+    return character.size > 0 ? text_code_point(character) : 0;
+}
+
+static bool is_flag_letter(uint32_t point)
+{
+    return point >= 0x1f1e6 && point <= 0x1f1ff;
+}
+
+/* UTS #51: a selector, a joiner, a keycap, a skin tone or a tag. */
+static bool extends_emoji(uint32_t point)
+{
+    return point == SELECTOR || point == SELECTOR - 1 || point == ZERO_WIDTH_JOINER ||
+           point == 0x20e3 || (point >= 0x1f3fb && point <= 0x1f3ff) ||
+           (point >= 0xe0020 && point <= 0xe007f);
+}
+
+/* Takes a character with all that belongs to it. Returns true if that may be an emoji. */
+static bool take_sequence(const char **at, const char *end)
+{
+    uint32_t last = take_point(at, end);
+    const bool is_symbol = (last >= SYMBOLS_FIRST && last < 0x3300) || last >= 0x1f000;
+    size_t count = 1;
+    for (const char *next = *at; next < end && (uint8_t)*next >= 0x80; count++) {
+        const uint32_t point = take_point(&next, end);
+        const bool is_flag = count == 1 && is_flag_letter(last) && is_flag_letter(point);
+        if (!is_flag && !extends_emoji(point) && last != ZERO_WIDTH_JOINER) {
+            break;
+        }
+        last = point;
+        *at = next;
+    }
+    return is_symbol || count > 1;
+}
+
+void markup_append_with_codes(struct bytes text, struct buf *out)
+{
+    const char *copied = text.size > 0 ? text.data : "";
+    const char *end = copied + text.size;
+    for (const char *at = copied; at < end;) {
+        const char *begin = at;
+        if (at + 1 < end && (uint8_t)(at[0] | at[1]) < 0x80) {
+            at++;
+        } else if (take_sequence(&at, end)) {
+            const char *name = name_of((struct bytes){begin, (size_t)(at - begin)});
+            if (name != NULL) {
+                buf_append(out, copied, (size_t)(begin - copied));
+                buf_printf(out, ":%s:", name);
+                copied = at;
+            }
+        }
+    }
+    buf_append(out, copied, (size_t)(end - copied));
 }

@@ -83,6 +83,8 @@ bool markup_is_standard_emoji(struct bytes name);
 struct bytes markup_guess_emoji(struct bytes text);
 /* Appends Slack's name of an emoji, such as "wave::skin-tone-2". False: it is unknown. */
 bool markup_name_emoji(struct bytes emoji, struct buf *out);
+/* Appends a text with each known emoji as its name in colons. */
+void markup_append_with_codes(struct bytes text, struct buf *out);
 
 /* ---- mrkdwn.c, slack.c: these leave no draft ---- */
 

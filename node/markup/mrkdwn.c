@@ -453,22 +453,69 @@ static const char *take_block_signs(struct span span, const char *at, struct buf
     return sign;
 }
 
-/* Returns the emoji of a code such as ":wave::skin-tone-2:", which the web UI would read as two. */
-static struct bytes find_toned_emoji(struct span span, const char *at, const char **end)
+static bool is_of_identifier(char byte)
+{
+    return isalnum((uint8_t)byte) || byte == '/' || byte == '\\';
+}
+
+/* Skips the known codes that follow each other from `at` on, in either direction. */
+static const char *skip_codes(const char *at, const char *limit, ptrdiff_t step)
+{
+    enum { CODES_MAX = 8, NAME_BYTES_MAX = 64 };
+    for (size_t i = 0; i < CODES_MAX && at != limit && *at == ':'; i++) {
+        const char *other = at + step;
+        while (other != limit && *other != ':' && (other - at) * step < NAME_BYTES_MAX) {
+            other += step;
+        }
+        if (other == limit || *other != ':' ||
+            !markup_is_standard_emoji(step > 0 ? bytes_of(at + 1, other)
+                                               : bytes_of(other + 1, at))) {
+            break;
+        }
+        at = other + step;
+    }
+    return at;
+}
+
+/* An app reads "thanks🎉" as "thanks:tada:", which the web UI would show as text. That must not
+ * affect "std::thread::id", "a:key:b" or "main.c:100:". */
+static struct bytes find_attached_emoji(struct span span, const char *at, const char *close)
+{
+    const bool may_be_code = close < span.end && close - at > 2 && !isdigit((uint8_t)at[1]);
+    if (!may_be_code || span.dialect == NULL || !span.dialect->is_from_app) {
+        return (struct bytes){0};
+    }
+    const struct bytes emoji = markup_find_emoji(bytes_of(at + 1, close));
+    if (emoji.size == 0) {
+        return emoji;
+    }
+    const char *before = at > span.begin ? skip_codes(at - 1, span.begin, -1) : " ";
+    const char *after = skip_codes(close + 1, span.end, 1);
+    after = after < span.end ? after : " ";
+    const bool is_attached = (at > span.begin && markup_is_letter_before(span.begin, before + 1)) ||
+                             markup_is_letter_at(after);
+    const bool is_inside =
+        *before == ':' || *after == ':' || (is_of_identifier(*before) && is_of_identifier(*after));
+    return is_attached && !is_inside ? emoji : (struct bytes){0};
+}
+
+/* Returns the emoji of a code that the web UI would misread, such as ":wave::skin-tone-2:". */
+static struct bytes find_misread_emoji(struct span span, const char *at, const char **end)
 {
     const char *tone = find(at + 1, span.end, ":");
     if (!begins_with(tone, span.end, TONE_PREFIX)) {
-        return (struct bytes){0};
+        *end = tone + 1;
+        return find_attached_emoji(span, at, tone);
     }
     const char *close = find(tone + strlen(TONE_PREFIX), span.end, ":");
     *end = close + 1;
     return close < span.end ? markup_find_emoji(bytes_of(at + 1, close)) : (struct bytes){0};
 }
 
-static const char *take_toned_emoji(struct span span, const char *at, struct buf *out)
+static const char *take_misread_emoji(struct span span, const char *at, struct buf *out)
 {
     const char *end = NULL;
-    const struct bytes emoji = find_toned_emoji(span, at, &end);
+    const struct bytes emoji = find_misread_emoji(span, at, &end);
     buf_append(out, emoji.data, emoji.size);
     return end;
 }
@@ -478,7 +525,7 @@ static const char *find_sign(struct span span, const char *at)
 {
     const char *end;
     while ((at = find(at, span.end, "<`*~_\n:\xe2")) < span.end &&
-           (*at == ':' ? find_toned_emoji(span, at, &end).size == 0
+           (*at == ':' ? find_misread_emoji(span, at, &end).size == 0
                        : *at == MARKUP_JOINER[0] && !is_joiner(span, at))) {
         at = begins_with(at, span.end, "://") ? find(at, span.end, " \t\n<`")
                                               : skip_short_code(span, at);
@@ -501,7 +548,7 @@ static void append_span(struct span span, bool has_marks, struct buf *out)
         }
         at = *sign == '<'                ? take_reference(span, sign, out)
              : *sign == '`'              ? take_code(span, sign, out)
-             : *sign == ':'              ? take_toned_emoji(span, sign, out)
+             : *sign == ':'              ? take_misread_emoji(span, sign, out)
              : *sign == '\n'             ? NULL
              : *sign == MARKUP_JOINER[0] ? take_joiner(span, sign, out)
                                          : take_emphasis(span, sign, searched, out);

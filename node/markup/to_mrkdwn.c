@@ -173,7 +173,7 @@ static void write_tokens(struct line *line)
             while (at + 1 < line->end && is_ordinary(at[1])) {
                 at++;
             }
-            buf_append(line->out, begin, (size_t)(at + 1 - begin));
+            markup_append_with_codes((struct bytes){begin, (size_t)(at + 1 - begin)}, line->out);
         } else {
             write_sign(line, at, false);
         }

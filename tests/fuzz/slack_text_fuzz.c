@@ -5,7 +5,7 @@
  * - Buttons are valid for SendMessage. */
 #include "base/check.h"
 #include "base/unconst.h"
-#include "slack/content.h"
+#include "blocks/content.h"
 #include "slack/message_json.h"
 #include "slack/objects.h"
 

@@ -381,10 +381,11 @@ static void add_message(struct channel_reader *reader, struct message *message)
                     label(message, example));
     }
     if (current->extras_size > 0 || message_is_aside(message)) {
-        reader_note(reader->source,
-                    "messages with buttons, interactions and private answers, of which only the "
-                    "text is kept",
-                    label(message, example));
+        reader_note(
+            reader->source,
+            "messages with blocks or buttons, interactions and private answers, of which only the "
+            "text is kept",
+            label(message, example));
     }
     const struct source_person *mentions[SOURCE_MENTIONS_MAX];
     struct bytes list = message_mentions(current).user_ids;

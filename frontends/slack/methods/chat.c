@@ -112,6 +112,10 @@ static json_t *put_message(struct slack_call *call, const char *author_id, const
             (void)slack_put(call, message, lists[i], json_incref(slack_json(call, lists[i])));
         }
     }
+    if (slack_sent_members(call) != NULL) {
+        call->lacks_memory |= json_object_update(message, slack_sent_members(call)) != 0;
+        (void)json_object_del(message, "mrkdwn");
+    }
     return message;
 }
 
@@ -254,16 +258,35 @@ static void on_told(struct slack_call *call)
     }
 }
 
-static void tell(struct slack_call *call)
+static void tell_in(struct slack_call *call, uint64_t root_sequence)
 {
     const Raftogram__V1__Channel *channel = slack_target(call)->channel;
     const struct post *post = post_of(call);
     const struct slack_send send = {
         .channel_id = channel != NULL ? channel->channel_id : post->channel_id,
         .only_for = post->user_id,
+        .target_sequence = root_sequence,
         .may_fail = true,
     };
     slack_send(call, &send, on_told);
+}
+
+/* Without its thread, the message is shown in the channel, and the response has a warning. */
+static void on_ephemeral_root(struct slack_call *call)
+{
+    tell_in(call, call->exchange.status.code == DISPATCH_OK ? slack_target(call)->sequence : 0);
+}
+
+static void tell(struct slack_call *call)
+{
+    const char *thread_ts = slack_text(call, "thread_ts");
+    if (thread_ts[0] == '\0' || slack_target(call)->channel == NULL || !slack_has_layouts(call)) {
+        tell_in(call, 0);
+        return;
+    }
+    call->next = on_ephemeral_root;
+    call->may_fail = true;
+    slack_find_root(&call->exchange, slack_target(call), thread_ts);
 }
 
 static bool is_addressee(const struct lookup_member *search,
@@ -345,8 +368,10 @@ static void find_changed(struct slack_call *call, slack_step *next)
 static void change(struct slack_call *call, Raftogram__V1__MessageKind kind, slack_step *next)
 {
     const struct slack_place *place = slack_target(call);
-    const struct slack_send send = {
-        .kind = kind, .channel_id = place->channel->channel_id, .target_sequence = place->sequence};
+    const struct slack_send send = {.kind = kind,
+                                    .channel_id = place->channel->channel_id,
+                                    .target_sequence = place->sequence,
+                                    .retains = true};
     slack_send(call, &send, next);
 }
 
@@ -362,13 +387,20 @@ static void end_update(struct slack_call *call)
     slack_ok(call);
 }
 
-/* Slack keeps the attachments that an update omits, and the blocks if it has no text either. Here
- * they have become a part of the text. Only the original's id tells that it has no attachments, so
- * an update that adds the first ones is warned in place of a later one that drops them. */
+/* Slack keeps the attachments that an update omits, and the blocks if it has no text either.
+ * Without a layout they have become a part of the text. Only the original's id tells that it has no
+ * attachments, so an update that adds the first ones is warned in place of a later one that drops
+ * them. */
 static void warn_of_omissions(struct slack_call *call)
 {
     const Raftogram__V1__StoredMessage *original = slack_target(call)->message;
     const json_t *attachments = slack_json(call, "attachments");
+    if (slack_sent_members(call) != NULL) {
+        if (original != NULL && attachments == NULL && slack_has_flat_attachments(original)) {
+            slack_warn(call, "attachments_not_retained");
+        }
+        return;
+    }
     if (original != NULL && slack_lacks_attachments(original) ? json_array_size(attachments) > 0
                                                               : attachments == NULL) {
         slack_warn(call, "attachments_not_retained");

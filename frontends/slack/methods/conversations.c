@@ -1,9 +1,9 @@
 /* The conversations methods that are about one channel. history.c has those about its messages. */
 #include "base/unconst.h"
+#include "blocks/content.h"
 #include "raftogram/v1/apps.pb-c.h"
 #include "slack/call.h"
 #include "slack/channel_names.h"
-#include "slack/content.h"
 #include "slack/objects.h"
 #include "slack/place.h"
 

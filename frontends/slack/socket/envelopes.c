@@ -1,6 +1,6 @@
 /* Slack's JSON of events, commands and presses, and the envelopes around it. */
 #include "base/checksum.h"
-#include "slack/content.h"
+#include "slack/actions.h"
 #include "slack/objects.h"
 #include "slack/socket/socket_internal.h"
 
@@ -210,22 +210,31 @@ static json_t *press_json(const struct socket *socket, const struct slack_batch 
     const char *user_id = event->entry->author_id;
     const bool is_ephemeral = is_on_private_answer(event);
     const struct slack_id channel = slack_channel_id(batch->origin);
+    json_t *use = slack_use_json(press, message, batch->buttons, batch->button_count);
+    json_t *state = json_incref(json_object_get(use, "state"));
     json_t *action = slack_merge(
-        slack_action_json(press, batch->buttons, batch->button_count),
+        json_incref(json_object_get(use, "action")),
         json_pack("{s:s}", "action_ts", slack_ts_of(batch->ts_offset, event->entry).text));
     json_t *container =
-        json_pack("{s:s, s:s, s:s, s:b, s:O*}", "type", "message", "message_ts",
+        json_pack("{s:s, s:s, s:b, s:O*}", "message_ts",
                   slack_ts(batch->pressed_ts_offset, batch->pressed_ms, press->sequence).text,
                   "channel_id", channel.text, "is_ephemeral", is_ephemeral, "thread_ts",
                   json_object_get(message, "thread_ts"));
+    container = slack_merge(slack_container_json(use), container);
+    if (is_ephemeral && event->target->about_thread_sequence != 0) {
+        container = slack_merge(
+            container, json_pack("{s:s}", "thread_ts",
+                                 slack_ts(0, 0, event->target->about_thread_sequence).text));
+    }
+    json_decref(use);
     return json_pack("{s:s, s:{s:s, s:s, s:s, s:s}, s:{s:s, s:o}, s:n, s:{s:s, s:o}, s:o, s:O*, "
-                     "s:{s:{}}, s:[o]}",
+                     "s:o, s:[o]}",
                      "type", "block_actions", "user", "id", slack_id('U', user_id).text, "username",
                      user_id, "name", user_id, "team_id", SLACK_TEAM_ID, "team", "id",
                      SLACK_TEAM_ID, "domain", domain_json(socket), "enterprise", "channel", "id",
                      channel.text, "name", slack_name_json(origin_name(batch)), "container",
-                     container, "message", is_ephemeral ? NULL : message, "state", "values",
-                     "actions", action);
+                     container, "message", is_ephemeral ? NULL : message, "state", state, "actions",
+                     action);
 }
 
 /* ---- envelopes ---- */

@@ -127,13 +127,16 @@ static enum command_outcome find_button(struct step *step)
             step, load_u64((const uint8_t *)edits.data + edits.size - sizeof(uint64_t)));
         records_fail(&step->records, step->edit == NULL ? ERR_CORRUPT : 0);
     }
-    if (step->interaction.type == INTERACTION_ELEMENT) {
-        const uint64_t latest = step->edit != NULL ? step->edit->sequence : 0;
-        return latest == step->interaction.edit_sequence ? COMMAND_OK : COMMAND_BLOCKS_CHANGED;
-    }
     struct message_extras extras;
     (void)message_extras_decode(message_extras(step->edit != NULL ? step->edit : step->original),
                                 &extras);
+    /* An update that has crossed the call does not refuse it: a poll has one after each vote. */
+    if (step->interaction.type == INTERACTION_ELEMENT) {
+        const uint64_t latest = step->edit != NULL ? step->edit->sequence : 0;
+        return extras.layout != NULL && step->interaction.edit_sequence <= latest
+                   ? COMMAND_OK
+                   : COMMAND_BUTTON_NOT_FOUND;
+    }
     for (size_t i = 0; i < extras.button_count; i++) {
         if (bytes_equal(bytes_of_text(extras.buttons[i].action_id), step->interaction.action_id)) {
             step->button = extras.buttons[i];

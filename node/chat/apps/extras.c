@@ -48,12 +48,23 @@ static const char *find_button_error(const struct message_button *buttons, size_
     return NULL;
 }
 
+bool extras_have_layout(const struct command *message)
+{
+    struct message_extras extras;
+    return message->has_rich_extras && message_extras_decode(message->extras, &extras) &&
+           extras.layout != NULL;
+}
+
 const char *extras_find_error(const struct command *message)
 {
     struct message_extras extras;
     if (!message_extras_decode(message->extras, &extras) || extras.has_interaction ||
         message_extras_are_rich(&extras) != message->has_rich_extras) {
         return "buttons or about_channel_id is too long or malformed";
+    }
+    if (extras.layout != NULL &&
+        !command_is_required_text(bytes_of_text(extras.layout), MESSAGE_LAYOUT_BYTES_MAX)) {
+        return "layout must be UTF-8 of at most 256 KiB";
     }
     if (extras.about_channel_id != NULL) {
         if (!command_is_required_text(bytes_of_text(extras.about_channel_id),
@@ -64,8 +75,9 @@ const char *extras_find_error(const struct command *message)
             return "only a MESSAGE that is not in_thread can have about_channel_id";
         }
     }
-    const char *error =
-        message->message_kind > MESSAGE_EDIT ? "only a MESSAGE or an EDIT can have buttons" : NULL;
+    const char *error = message->message_kind > MESSAGE_EDIT
+                            ? "only a MESSAGE or an EDIT can have buttons or a layout"
+                            : NULL;
     for (size_t i = 0; error == NULL && i < extras.button_count; i++) {
         error = find_button_error(extras.buttons, i);
     }

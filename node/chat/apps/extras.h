@@ -9,6 +9,8 @@
 #define BUTTON_LABEL_CHARACTERS_MAX 75
 #define BUTTON_VALUE_CHARACTERS_MAX 2000
 
+/* With a layout, the extras do not count toward limits.max_payload_bytes. */
+bool extras_have_layout(const struct command *message);
 /* For a SEND_MESSAGE with extras. Returns NULL, or one line that says why it is invalid. */
 const char *extras_find_error(const struct command *message);
 /* True for the UTF-8 of 1 to BUTTON_ACTION_ID_CHARACTERS_MAX characters. */

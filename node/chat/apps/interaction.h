@@ -12,6 +12,8 @@
 #define INTERACTION_ANSWER_MS (UINT64_C(30) * 60 * 1000)
 #define INTERACTION_CHANNELS_MAX 32 /* that are remembered for one person and one bot */
 
+/* An edit_sequence with which only a repeat succeeds. */
+#define INTERACTION_NO_VERSION UINT64_MAX
 #define INTERACTION_DETAILS_BYTES_MAX (192u << 10)
 #define INTERACTION_VALUE_BYTES_MAX (16u << 10)
 #define APP_EVENT_BYTES_MAX \

@@ -103,7 +103,10 @@ enum command_fault command_check_message(const struct command *command, uint32_t
     if (!command_is_text(command->client_message_id, COMMAND_ID_BYTES_MAX)) {
         return COMMAND_FAULT_CLIENT_MESSAGE_ID;
     }
-    if (command->payload.size + command->extras.size > payload_bytes_max) {
+    const size_t size = command->payload.size + command->extras.size;
+    if (size > payload_bytes_max &&
+        (command->payload.size > payload_bytes_max || size > COMMAND_PAYLOAD_BYTES_MAX ||
+         !extras_have_layout(command))) {
         return COMMAND_FAULT_PAYLOAD_TOO_LARGE;
     }
     if (command->message_kind > MESSAGE_REACTION) {

@@ -35,6 +35,9 @@ struct command scheduled_message(const struct scheduled *scheduled,
         .thread = (uint8_t)scheduled->thread,
         .file_ids = scheduled->file_ids,
     };
+    struct message_extras extras;
+    message.has_rich_extras =
+        message_extras_decode(message.extras, &extras) && message_extras_are_rich(&extras);
     account_subject_key(scheduled->user_id, message.guard.subject);
     return message;
 }
@@ -75,6 +78,7 @@ static bool is_addition(const struct scheduled_change *change)
         return false;
     }
     return are_claims(&change->claims) && change->added.failure.size == 0 &&
+           message.payload.size + message.extras.size <= SCHEDULED_CONTENT_BYTES_MAX &&
            command_check_message(&message, SCHEDULED_CONTENT_BYTES_MAX) == COMMAND_FINE;
 }
 

@@ -75,3 +75,15 @@ void extras_rows_fill(const struct message_extras *extras, void *space,
         button->style = (Raftogram__V1__Button__Style)extras->buttons[i].style;
     }
 }
+
+void extras_rows_take_edit(Raftogram__V1__StoredMessage *row,
+                           const Raftogram__V1__StoredMessage *edit)
+{
+    row->decision_case = edit->decision_case;
+    row->mentioned = edit->mentioned;
+    row->n_buttons = edit->n_buttons;
+    row->buttons = edit->buttons;
+    row->form_case = edit->form_case;
+    row->layout = edit->layout;
+    row->streaming_case = RAFTOGRAM__V1__STORED_MESSAGE__STREAMING__NOT_SET;
+}

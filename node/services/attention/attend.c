@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "base/hex.h"
+#include "dispatch/subscriptions/extras_rows.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -110,14 +111,12 @@ static void fill_current(const struct content *content, size_t text_bytes_max,
 {
     Raftogram__V1__StoredMessage *message = out->message = out->rows->list[0];
     if (content->edit != NULL) {
-        message->decision_case = out->rows->list[1]->decision_case;
-        message->mentioned = out->rows->list[1]->mentioned;
-        message->n_buttons = out->rows->list[1]->n_buttons;
-        message->buttons = out->rows->list[1]->buttons;
+        extras_rows_take_edit(message, out->rows->list[1]);
     }
     const struct message *latest = content->edit != NULL ? content->edit : content->original;
     if (latest->extras_size > text_bytes_max) {
         message->n_buttons = 0;
+        message->form_case = RAFTOGRAM__V1__STORED_MESSAGE__FORM__NOT_SET;
     }
     if (content->edit != NULL || message->payload.len > text_bytes_max) {
         message->payload.len = 0;

@@ -114,8 +114,9 @@ static int check(struct chooser *chooser, const json_t *root, struct bytes text,
                : rc;
 }
 
-bool choices_check_values(struct work *work, const json_t *root, const char *given,
-                          const struct blocks_element *used, bool is_submission, json_t **out)
+bool choices_read_values(struct work *work, const json_t *root, const char *given,
+                         const struct blocks_element *used, bool is_submission, json_t **out,
+                         struct dispatch_status *status)
 {
     struct chooser chooser = {.work = work};
     const int rc = check(&chooser, root, bytes_of_text(given), used, is_submission);
@@ -126,15 +127,24 @@ bool choices_check_values(struct work *work, const json_t *root, const char *giv
     }
     json_decref(chooser.values);
     if (rc != ERR_INVALID && rc != ERR_NOT_FOUND && rc != ERR_ACCESS) {
-        work_finish_with_error(work, rc);
+        dispatch_status_of_error(rc, status);
         return false;
     }
     /* A longer id could be cut inside a character. */
     enum { SHOWN_ID_BYTES_MAX = 100 };
     const char *id = chooser.error.block_id;
     const bool has_id = id != NULL && strlen(id) <= SHOWN_ID_BYTES_MAX;
-    dispatch_status_set(&work->call->status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD",
-                        "values%s%s: %s", has_id ? "." : "", has_id ? id : "", chooser.error.text);
-    dispatch_finish_work(work, NULL);
+    dispatch_status_set(status, DISPATCH_INVALID_ARGUMENT, "INVALID_FIELD", "values%s%s: %s",
+                        has_id ? "." : "", has_id ? id : "", chooser.error.text);
     return false;
+}
+
+bool choices_check_values(struct work *work, const json_t *root, const char *given,
+                          const struct blocks_element *used, bool is_submission, json_t **out)
+{
+    if (!choices_read_values(work, root, given, used, is_submission, out, &work->call->status)) {
+        dispatch_finish_work(work, NULL);
+        return false;
+    }
+    return true;
 }

@@ -6,6 +6,7 @@
 
 #define CHOICES_MAX 200 /* people and channels in one call */
 
+struct dispatch_status;
 struct work;
 
 /* Reader's thread. Parses a request's `values`, checks them as blocks_check_values() does, and
@@ -13,5 +14,9 @@ struct work;
  * The caller owns `*out`. False: the call has been ended. */
 bool choices_check_values(struct work *work, const json_t *root, const char *given,
                           const struct blocks_element *used, bool is_submission, json_t **out);
+/* The same without ending the call. False: `status` says why. */
+bool choices_read_values(struct work *work, const json_t *root, const char *given,
+                         const struct blocks_element *used, bool is_submission, json_t **out,
+                         struct dispatch_status *status);
 
 #endif

@@ -1,10 +1,86 @@
-/* The rows of the service `blocks`, which refuse every call. */
+/* The rows of the service `blocks`, and its look-ups for frontends. */
+#include "base/errors.h"
+#include "chat/accounts/account_queries.h"
+#include "chat/messages/content.h"
 #include "dispatch/handler.h"
 #include "services/blocks/blocks.h"
+#include "json/json.h"
 
-static const struct method_row methods[] = {
-    METHOD(USE_ELEMENT, "UseElement", ANY_CALLER, 0, work_refuse_unary, work_finish_with_outcome),
-    {0},
-};
+extern const struct method_row blocks_element_methods[];
 
-const struct service blocks_service = {.methods = {methods}};
+const struct service blocks_service = {.methods = {blocks_element_methods}};
+
+bool blocks_are_in_use(const struct dispatch *dispatch)
+{
+    struct store_meta meta;
+    chat_get_meta(dispatch->chat, &meta);
+    return meta.command_format >= COMMAND_RESTRICTIONS_FORMAT;
+}
+
+bool blocks_are_kept(const struct dispatch *dispatch, const struct dispatch_caller *caller)
+{
+    const struct principal *principal = caller->principal;
+    if (principal == NULL || !principal->standing.has_account || !blocks_are_in_use(dispatch)) {
+        return false;
+    }
+    struct buf memory = {0};
+    struct account account;
+    const int rc =
+        chat_find_account(dispatch->chat, bytes_of_text(principal->subject), &memory, &account);
+    buf_finish(&memory);
+    return rc == 0 && (account.flags & ACCOUNT_IS_BOT) != 0;
+}
+
+static int copy_version(struct message *version, ProtobufCMessage **out)
+{
+    struct message_page *page = page_create(1);
+    if (page == NULL) {
+        return ERR_NOMEM;
+    }
+    page->messages[page->count++] = message_ref(version);
+    struct stored_messages *rows = stored_messages_create(page);
+    struct buf packed = {0};
+    int rc = ERR_NOMEM;
+    if (rows != NULL) {
+        json_pack_protobuf(&rows->list[0]->base, &packed);
+        rc = buf_failed(&packed)
+                 ? ERR_NOMEM
+                 : json_unpack_protobuf(rows->list[0]->base.descriptor, buf_bytes(&packed), out);
+    }
+    buf_finish(&packed);
+    stored_messages_destroy(rows);
+    page_unref(page);
+    return rc;
+}
+
+int blocks_read_own(struct dispatch *dispatch, const struct dispatch_caller *caller,
+                    const char *channel_id, uint64_t sequence, ProtobufCMessage **out)
+{
+    struct channel_info channel;
+    int rc = channel_access_find_named(dispatch, caller, bytes_of_text(channel_id), CHANNEL_WRITE,
+                                       &channel);
+    if (rc != 0) {
+        return rc;
+    }
+    const struct channel_key key = channel_key_of(&channel);
+    struct content content;
+    rc = content_read(dispatch->chat, &key, sequence, &content);
+    if (rc != 0) {
+        return rc;
+    }
+    if (!bytes_equal(message_author_id(content.original),
+                     bytes_of_text(caller->principal->subject))) {
+        rc = ERR_ACCESS;
+    } else if (content_editor_id(&content).size > 0 || content.original->is_from_hook ||
+               message_sender_id(content.original).size > 0) {
+        /* These are not its own words. */
+        rc = channel_access_find_named(dispatch, caller, bytes_of_text(channel_id), CHANNEL_READ,
+                                       &channel);
+        rc = rc == ERR_ACCESS ? ERR_NOT_FOUND : rc;
+    }
+    if (rc == 0) {
+        rc = copy_version(content.edit != NULL ? content.edit : content.original, out);
+    }
+    content_finish(&content);
+    return rc;
+}

@@ -26,6 +26,13 @@ bool extras_prepare(struct work *work, const Raftogram__V1__SendMessageRequest *
     if (request->n_buttons > MESSAGE_BUTTONS_MAX) {
         return work_refuse_field(work, "INVALID_FIELD", "a message has at most 25 buttons");
     }
+    if (strlen(request->layout) > MESSAGE_LAYOUT_BYTES_MAX) {
+        return work_refuse_field(work, "PAYLOAD_TOO_LARGE", "layout: it has more than 256 KiB");
+    }
+    if (request->about_thread_sequence != 0 && request->about_channel_id[0] == '\0') {
+        return work_refuse_field(work, "INVALID_FIELD",
+                                 "about_thread_sequence needs about_channel_id");
+    }
     struct message_extras extras = {
         .button_count = request->n_buttons,
         .thread_sequence = request->about_thread_sequence,

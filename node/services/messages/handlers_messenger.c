@@ -10,6 +10,7 @@
 #include "services/guests/guests.h"
 #include "services/messages/deletions.h"
 #include "services/messages/extras.h"
+#include "services/messages/layouts.h"
 #include "services/messages/messages.h"
 
 #include <stdlib.h>
@@ -135,9 +136,14 @@ bool messages_prepare_send(struct work *work, const Raftogram__V1__SendMessageRe
     return is_fine;
 }
 
-static bool send_message_prepare(struct work *work)
+static bool prepare_message(struct work *work)
 {
     return messages_prepare_send(work, (const void *)work->call->request, work_prepare_command);
+}
+
+static bool send_message_prepare(struct work *work)
+{
+    return layouts_prepare(work, prepare_message);
 }
 
 static void send_message_applied(struct work *work)
@@ -194,7 +200,7 @@ static bool begin_batch(struct work *work, struct command_batch *batch)
     return is_fine;
 }
 
-static bool send_messages_prepare(struct work *work)
+static bool prepare_batch(struct work *work)
 {
     const Raftogram__V1__SendMessagesRequest *request = (const void *)work->call->request;
     size_t bytes = raftogram__v1__send_messages_request__get_packed_size(request);
@@ -232,6 +238,11 @@ static bool send_messages_prepare(struct work *work)
     command_batch_end(&batch, &guard);
     work->has_item = false;
     return deletions_check_batch(work, request) && work_prepare_encoded(work);
+}
+
+static bool send_messages_prepare(struct work *work)
+{
+    return layouts_prepare(work, prepare_batch);
 }
 
 /* An answer to so many messages, in one allocation. */
@@ -433,10 +444,9 @@ const struct method_row messenger_methods[] = {
            send_message_applied, .action = CHANNEL_WRITE),
     METHOD(SEND_MESSAGES, "SendMessages", AUTH_SEND, METHOD_WRITES, send_messages_prepare,
            send_messages_applied, .request_size = DISPATCH_REQUEST_BATCH, .action = CHANNEL_WRITE),
-    /* One frame; publish.c submits it. */
-    METHOD(PUBLISH, "Publish", AUTH_SEND, METHOD_WRITES | METHOD_STREAMS_BOTH,
-           send_messages_prepare, send_messages_applied, .request_size = DISPATCH_REQUEST_BATCH,
-           .action = CHANNEL_WRITE),
+    /* One frame; publish.c derives its layouts and submits it. */
+    METHOD(PUBLISH, "Publish", AUTH_SEND, METHOD_WRITES | METHOD_STREAMS_BOTH, prepare_batch,
+           send_messages_applied, .request_size = DISPATCH_REQUEST_BATCH, .action = CHANNEL_WRITE),
     METHOD(READ_HISTORY, "ReadHistory", AUTH_READ, METHOD_TEXT_ENCODING | METHOD_COMPRESSIBLE,
            read_history_prepare, work_finish_with_outcome, read_history_read,
            .action = CHANNEL_READ),

@@ -21,7 +21,9 @@
 #include "chat/groups/group_queries.h"
 #include "chat/policy/policy_queries.h"
 #include "dispatch/handler.h"
+#include "dispatch/sends.h"
 #include "services/messages/extras.h"
+#include "services/messages/layouts.h"
 #include "services/messages/messages.h"
 #include "services/messages/plain_frame.h"
 #include "services/messages/publishes.h"
@@ -68,7 +70,9 @@ struct frame {
     struct list ready_link;   /* in publish->ready */
     enum frame_state state;
     bool is_refused;          /* split_group() has ended the stream here, so it is not retried */
+    bool has_bad_layout;      /* its status says why */
     struct catch_up catch_up; /* `done` is set once the frame has waited for the node's roles */
+    struct reader_job derivation; /* `run` is set once its layouts have gone to the parser */
     Raftogram__V1__PublishRequest *request;    /* NULL in place of a frame that does not decode */
     bool is_plain;                             /* the request is of plain_frame_create() */
     Raftogram__V1__SendMessagesRequest *batch; /* the call's request; it borrows the messages */
@@ -654,6 +658,31 @@ static bool await_roles(struct dispatch_publish *publish, struct frame *frame)
     return true;
 }
 
+static void derive_layouts(struct reader_job *job, struct reader *reader)
+{
+    struct frame *frame = CONTAINER_OF(job, struct frame, derivation);
+    (void)reader;
+    frame->has_bad_layout =
+        !layouts_derive(frame->publish->dispatch, &frame->request->base, &frame->call.status);
+    frame_ready(&frame->call);
+}
+
+/* As await_roles(), for the parser's thread. */
+static bool await_layouts(struct dispatch_publish *publish, struct frame *frame)
+{
+    if (frame->derivation.run != NULL || sends_layout_bytes(&frame->request->base) == 0) {
+        return false;
+    }
+    frame->derivation = (struct reader_job){.run = derive_layouts,
+                                            .owner = dispatch_owner_of(&publish->caller.caller)};
+    frame->state = FRAME_CATCHING_UP;
+    publish->submitted_count++;
+    publish->is_alone = true;
+    ref(publish);
+    dispatch_post_parsing(publish->dispatch, &frame->derivation);
+    return true;
+}
+
 /* ---- the owner ---- */
 
 static bool leads(const struct dispatch *dispatch)
@@ -674,6 +703,9 @@ void dispatch_publish_submit(struct dispatch_publish *publish)
             return;
         }
         struct frame *frame = LIST_ENTRY(publish->waiting.next, struct frame, waiting_link);
+        if (frame->state == FRAME_CATCHING_UP) {
+            return; /* the parser may be changing its messages */
+        }
         bool is_forwarded = publish->may_forward && !leads(publish->dispatch);
         size_t naming = 0;
         bool is_doubtful = may_apply_refuse(publish, frame, &naming);
@@ -681,7 +713,7 @@ void dispatch_publish_submit(struct dispatch_publish *publish)
         if (publish->submitted_count > 0 && (is_alone || publish->is_alone)) {
             return;
         }
-        if (is_doubtful && await_roles(publish, frame)) {
+        if (is_doubtful && (await_roles(publish, frame) || await_layouts(publish, frame))) {
             return;
         }
         list_remove(&frame->waiting_link);
@@ -705,7 +737,10 @@ static void complete_ready(struct dispatch_publish *publish)
     struct list *link;
     while ((link = list_pop_front(&ready)) != NULL) {
         struct frame *frame = LIST_ENTRY(link, struct frame, ready_link);
-        if (frame->state == FRAME_CATCHING_UP) {
+        if (frame->has_bad_layout) {
+            list_remove(&frame->waiting_link);
+            frame->state = FRAME_FAILED;
+        } else if (frame->state == FRAME_CATCHING_UP) {
             frame->state = FRAME_WAITING;
         } else {
             dispatch_complete(&frame->call);

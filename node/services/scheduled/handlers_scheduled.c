@@ -5,6 +5,7 @@
 #include "dispatch/access/sender_claims.h"
 #include "dispatch/handler.h"
 #include "services/accounts/accounts.h"
+#include "services/messages/layouts.h"
 #include "services/messages/messages.h"
 #include "services/scheduled/rows.h"
 
@@ -59,8 +60,10 @@ static const char *find_error(const Raftogram__V1__ScheduleMessageRequest *reque
     }
     const bool has_place = message->channel_id[0] != '\0' || message->target_sequence != 0 ||
                            message->about_channel_id[0] != '\0';
-    return request->is_reminder && (has_place || message->n_buttons > 0)
-               ? "a reminder has no channel_id, target_sequence, about_channel_id or buttons"
+    return request->is_reminder &&
+                   (has_place || message->n_buttons > 0 || message->layout[0] != '\0')
+               ? "a reminder has no channel_id, target_sequence, about_channel_id, layout or "
+                 "buttons"
                : NULL;
 }
 
@@ -115,7 +118,7 @@ static void schedule_start(struct work *work)
     }
 }
 
-static bool schedule_prepare(struct work *work)
+static bool prepare_message(struct work *work)
 {
     const Raftogram__V1__ScheduleMessageRequest *request = (const void *)work->call->request;
     const char *error = find_error(request);
@@ -137,6 +140,11 @@ static bool schedule_prepare(struct work *work)
     }
     work->start = schedule_start;
     return messages_prepare_send(work, &message, prepare_addition);
+}
+
+static bool schedule_prepare(struct work *work)
+{
+    return layouts_prepare(work, prepare_message);
 }
 
 static void respond(struct work *work, Raftogram__V1__Scheduled *scheduled)

@@ -90,6 +90,10 @@ static int fill_extras(struct scheduled_row *row, struct bytes encoded)
     extras_rows_fill(&extras, row->buttons, &shown);
     row->message.n_buttons = shown.n_buttons;
     row->message.buttons = shown.buttons;
+    row->message.about_thread_sequence = extras.thread_sequence;
+    if (extras.layout != NULL) {
+        row->message.layout = shown.layout;
+    }
     if (extras.about_channel_id != NULL) {
         row->message.about_channel_id = shown.about_channel_id;
     }

@@ -4,6 +4,7 @@
 #include "base/errors.h"
 #include "base/thread.h"
 #include "dispatch/handler.h"
+#include "dispatch/subscriptions/extras_rows.h"
 #include "search/search.h"
 #include "services/search/search.h"
 
@@ -144,10 +145,7 @@ static int fill_rows(const struct search_result *result, struct hit_rows *out)
         if (result->hits[i].content.edit != NULL) {
             const Raftogram__V1__StoredMessage *edit = out->latest_messages->list[i];
             row->message->payload.len = 0;
-            row->message->decision_case = edit->decision_case;
-            row->message->mentioned = edit->mentioned;
-            row->message->n_buttons = edit->n_buttons;
-            row->message->buttons = edit->buttons;
+            extras_rows_take_edit(row->message, edit);
         }
         row->channel_id = text;
         row->text = text + strlen(text) + 1;

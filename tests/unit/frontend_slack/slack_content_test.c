@@ -1,6 +1,6 @@
-/* Blocks, buttons and mentions in slack/content.h. In the JSON, an apostrophe stands for a
+/* Blocks, buttons and mentions in blocks/content.h. In the JSON, an apostrophe stands for a
  * quotation mark. */
-#include "slack/content.h"
+#include "blocks/content.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,7 @@
-/* Text on its way to a Slack program and back: slack/message_json.h and slack/content.h. */
+/* Text on its way to a Slack program and back: slack/message_json.h and blocks/content.h. */
 #include "base/random.h"
 #include "base/unconst.h"
-#include "slack/content.h"
+#include "blocks/content.h"
 #include "slack/message_json.h"
 #include "slack/objects.h"
 

@@ -1,10 +1,10 @@
 /* Our Button has no block_id, and its action_id is unique in the message, not only in a block. What
  * does not fit therefore travels in the value, as `slack:[BLOCK_ID, ACTION_ID, VALUE]`. A button
  * that needs none of this has its value as it is. */
-#include "slack/buttons.h"
+#include "blocks/buttons.h"
 
+#include "blocks/blocks_internal.h"
 #include "markup/markup.h"
-#include "slack/objects.h"
 
 #define PACKED_PREFIX "slack:"
 #define MADE_UP_PREFIX "button-"   /* of an action_id */
@@ -29,6 +29,13 @@ static bool needs_packing(const char *block_id, const char *lost_id, const char 
 }
 
 /* ---- from Slack's ---- */
+
+static void warn_of_loss(struct slack_content *content, const char *what)
+{
+    if (!content->has_layout) {
+        slack_content_warn(content, what);
+    }
+}
 
 /* A label has no markup, so its short codes become emoji. */
 static void append_label(const json_t *value, struct buf *out)
@@ -75,10 +82,10 @@ static void append_value(struct slack_content *content, struct source *source, b
         buf_append_text(out, PACKED_PREFIX);
         json_append_value(out, packed);
         json_decref(packed);
-        if (slack_count_characters(buf_text(out)) <= VALUE_CHARACTERS_MAX) {
+        if (blocks_count_characters(buf_text(out)) <= VALUE_CHARACTERS_MAX) {
             return;
         }
-        slack_content_warn(content, is_renamed ? "action_id" : "block_id");
+        warn_of_loss(content, is_renamed ? "action_id" : "block_id");
         buf_cut(out, 0);
     }
     buf_append_text(out, value);
@@ -128,16 +135,18 @@ static bool take_button(struct slack_content *content, const json_t *button, con
     append_label(json_object_get(button, "text"), &source.label);
     const bool is_valid =
         source.label.size > 0 &&
-        slack_count_characters(buf_text(&source.label)) <= LABEL_CHARACTERS_MAX &&
-        slack_count_characters(buf_text(&source.block_id)) <= ID_CHARACTERS_MAX &&
-        slack_count_characters(buf_text(&source.action_id)) <= ID_CHARACTERS_MAX &&
-        slack_count_characters(buf_text(&source.value)) <= VALUE_CHARACTERS_MAX;
-    if (json_is_object(json_object_get(button, "confirm"))) {
-        slack_content_warn(content, "confirm");
+        blocks_count_characters(buf_text(&source.label)) <= LABEL_CHARACTERS_MAX &&
+        blocks_count_characters(buf_text(&source.block_id)) <= ID_CHARACTERS_MAX &&
+        blocks_count_characters(buf_text(&source.action_id)) <= ID_CHARACTERS_MAX &&
+        blocks_count_characters(buf_text(&source.value)) <= VALUE_CHARACTERS_MAX;
+    /* A client that cannot draw the layout would not ask before the press. */
+    const bool needs_layout = json_is_object(json_object_get(button, "confirm"));
+    if (needs_layout) {
+        warn_of_loss(content, "confirm");
     }
     if (content->button_count == SLACK_BUTTONS_MAX) {
-        slack_content_warn(content, "further_buttons");
-    } else if (is_valid) {
+        warn_of_loss(content, "further_buttons");
+    } else if (is_valid && !(needs_layout && content->has_layout)) {
         add_button(content, &source, json_object_get(button, "style"));
     }
     struct buf *parts[] = {&source.block_id, &source.action_id, &source.value, &source.label};
@@ -155,7 +164,9 @@ static bool take_control(struct slack_content *content, const json_t *control,
 {
     const json_t *type = json_object_get(control, "type");
     if (!markup_is(type, "button")) {
-        if (!markup_is(type, "image")) {
+        const struct element_type *known = element_type_of(control);
+        const bool is_served = content->has_layout && known != NULL && !known->is_unsupported;
+        if (!is_served && !markup_is(type, "image")) {
             slack_content_warn(content, json_is_string(type) ? json_string_value(type) : "");
         }
     } else if (json_is_string(json_object_get(control, "url"))) {
@@ -186,7 +197,7 @@ static bool take_value(struct slack_content *content, json_t *value, const json_
     const json_t *own_id = json_object_get(value, "block_id");
     const bool has_controls = markup_is(type, "actions") || markup_is(type, "context_actions");
     if (markup_is(type, "input")) {
-        slack_content_warn(content, "input");
+        warn_of_loss(content, "input");
     }
     for (void *at = json_object_iter(value); at != NULL; at = json_object_iter_next(value, at)) {
         const char *key = json_object_iter_key(at);
@@ -240,6 +251,50 @@ json_t *slack_action_json(const Raftogram__V1__Interaction *press,
         pressed = strcmp(buttons[i]->action_id, press->action_id) == 0 ? buttons[i] : pressed;
     }
     return element_json(press->action_id, press->value, pressed);
+}
+
+struct press {
+    const json_t *action;
+    struct blocks_element element;
+    size_t match_count;
+};
+
+static bool has_label(const json_t *button, const json_t *action)
+{
+    struct buf label = {0};
+    append_label(json_object_get(button, "text"), &label);
+    const bool is_same =
+        strcmp(buf_text(&label), blocks_member(json_object_get(action, "text"), "text")) == 0;
+    buf_finish(&label);
+    return is_same;
+}
+
+static int match_press(void *context, const struct blocks_element *element)
+{
+    struct press *press = context;
+    const char *block_id = blocks_member(press->action, "block_id");
+    const char *action_id = blocks_member(press->action, "action_id");
+    if (strcmp(element->type->name, "button") != 0 ||
+        strcmp(blocks_member(element->json, "value"), blocks_member(press->action, "value")) != 0 ||
+        (strcmp(block_id, DEFAULT_BLOCK_ID) != 0 && strcmp(block_id, element->block_id) != 0)) {
+        return 0;
+    }
+    if ((has_prefix(action_id, MADE_UP_PREFIX) || strcmp(action_id, element->action_id) == 0) &&
+        has_label(element->json, press->action)) {
+        press->element = *element;
+        press->match_count++;
+    }
+    return 0;
+}
+
+bool slack_find_pressed(const json_t *root, const json_t *action, struct blocks_element *out)
+{
+    struct press press = {.action = action};
+    (void)blocks_walk(root, match_press, &press);
+    if (press.match_count == 1) {
+        *out = press.element;
+    }
+    return press.match_count == 1;
 }
 
 bool slack_append_button_blocks(json_t *blocks, Raftogram__V1__Button *const *buttons, size_t count)

@@ -1,10 +1,11 @@
 /* The text of a Slack program's message, and whom it mentions: only those whom it refers to in
  * Slack's syntax. The text that it got from us has such references only for real mentions. */
-#include "slack/content.h"
+#include "blocks/content.h"
 
+#include "blocks/blocks_internal.h"
+#include "blocks/buttons.h"
 #include "markup/markup.h"
 #include "markup/plain.h"
-#include "slack/buttons.h"
 #include "json/json_repair.h"
 
 #include <ctype.h>
@@ -40,7 +41,7 @@ static void mention(struct slack_content *content, struct bytes id)
 /* Returns true for a reference to an account or a group. The id of a private channel says nothing
  * to a reader, so its label stands for it. */
 static bool write_reference(char sign, struct bytes id, struct bytes name,
-                            char ours[LOOKUP_ID_BYTES_MAX + 1], struct buf *out)
+                            char ours[SLACK_OWN_ID_BYTES_MAX + 1], struct buf *out)
 {
     const bool has_label = name.size != id.size + 1;
     bool is_known = slack_read_id(id, sign == '@' ? "UBS" : has_label ? "C" : "CGD", ours);
@@ -58,7 +59,7 @@ static bool write_reference(char sign, struct bytes id, struct bytes name,
 static void append_reference(void *context, char sign, struct bytes id, struct bytes name,
                              struct buf *out)
 {
-    char ours[LOOKUP_ID_BYTES_MAX + 1];
+    char ours[SLACK_OWN_ID_BYTES_MAX + 1];
     if (write_reference(sign, id, name, ours, out)) {
         mention(context, bytes_of_text(ours));
     }
@@ -67,7 +68,7 @@ static void append_reference(void *context, char sign, struct bytes id, struct b
 static void append_quoted_reference(void *context, char sign, struct bytes id, struct bytes name,
                                     struct buf *out)
 {
-    char ours[LOOKUP_ID_BYTES_MAX + 1];
+    char ours[SLACK_OWN_ID_BYTES_MAX + 1];
     (void)context;
     (void)write_reference(sign, id, name, ours, out);
 }
@@ -99,7 +100,7 @@ static void link_names(struct slack_content *content)
 
 /* ---- arguments ---- */
 
-static bool is_flag(const json_t *value, bool wanted)
+bool slack_is_flag(const json_t *value, bool wanted)
 {
     return (json_is_boolean(value) && json_is_true(value) == wanted) ||
            (json_is_integer(value) && (json_integer_value(value) != 0) == wanted) ||
@@ -158,19 +159,27 @@ static void write_text(struct slack_content *content, const json_t *arguments, j
                                  ? json_pack("[{ss,sO}]", "type", "markdown", "text", markdown)
                                  : json_incref(blocks),
                              "attachments", attachments, "mrkdwn",
-                             !is_flag(json_object_get(arguments, "mrkdwn"), false));
+                             !slack_is_flag(json_object_get(arguments, "mrkdwn"), false));
     struct buf *text = &content->text;
     slack_append_message(root, &dialect, text);
     while (text->size > 0 && text->data[text->size - 1] == '\n') {
         buf_cut(text, text->size - 1);
     }
-    if (is_flag(json_object_get(arguments, "link_names"), true)) {
+    if (slack_is_flag(json_object_get(arguments, "link_names"), true)) {
         link_names(content);
     }
     content->mentioned.is_everyone = has_broadcast;
     content->mentioned.is_here = has_broadcast && !is_loud;
     content->lacks_memory |= root == NULL || buf_failed(text);
     json_decref(root);
+}
+
+static int stop(void *context, json_t *block, size_t attachment_id)
+{
+    (void)context;
+    (void)block;
+    (void)attachment_id;
+    return 1;
 }
 
 const char *slack_content_read(struct slack_content *content, const json_t *arguments)
@@ -189,7 +198,10 @@ const char *slack_content_read(struct slack_content *content, const json_t *argu
         error = "invalid_attachments";
     } else {
         write_text(content, arguments, blocks, attachments);
-        error = content->text.size == 0 && content->button_count == 0 ? "no_text" : NULL;
+        const bool has_blocks =
+            content->has_layout && blocks_walk_blocks(arguments, stop, NULL) != 0;
+        error =
+            content->text.size == 0 && content->button_count == 0 && !has_blocks ? "no_text" : NULL;
     }
     json_decref(blocks);
     json_decref(attachments);

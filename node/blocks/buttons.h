@@ -1,8 +1,8 @@
 /* Slack's buttons as ours. content.h declares the way back. */
-#ifndef RAFTOGRAM_SLACK_BUTTONS_H
-#define RAFTOGRAM_SLACK_BUTTONS_H
+#ifndef RAFTOGRAM_BLOCKS_BUTTONS_H
+#define RAFTOGRAM_BLOCKS_BUTTONS_H
 
-#include "slack/content.h"
+#include "blocks/content.h"
 
 /* Adds the buttons in a list of blocks or attachments, and a warning for each other control.
  * False: Slack would refuse one of the buttons too. */

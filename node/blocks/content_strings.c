@@ -1,14 +1,15 @@
 /* The strings that a content owns: those of its request, and its warnings. */
 #include "base/unconst.h"
-#include "slack/buttons.h"
-#include "slack/objects.h"
+#include "blocks/buttons.h"
 
 #define WARNINGS_MAX 32
 #define TYPE_BYTES_MAX 40
 
 char *slack_content_keep(struct slack_content *content, struct buf *text)
 {
-    json_t *string = slack_take_string(text);
+    const char *data = buf_text(text);
+    json_t *string = buf_failed(text) ? NULL : json_string(data);
+    buf_finish(text);
     if (json_array_append_new(content->strings, string) != 0) {
         content->lacks_memory = true;
         return unconst("");
