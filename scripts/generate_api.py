@@ -133,13 +133,14 @@ class Reference:
             yield f"[In JSON](#fields), the request may also have {', '.join(names)}."
 
     def _marked_fields(self, name: str, mark: str) -> list[str]:
-        """Also looks into the messages of a batch."""
+        """Also looks into the requests that it contains."""
         found = []
         for field in self.messages[name].field:
             if mark in self.comments[f"{name}.{field.name}"]:
                 found.append(f"`{field.json_name}`")
-            elif field.label == Field.LABEL_REPEATED and field.type_name in self.method_of:
-                found += [f"each {inner}" for inner in self._marked_fields(field.type_name, mark)]
+            elif field.type_name in self.method_of:
+                whose = "each" if field.label == Field.LABEL_REPEATED else f"the {field.json_name}'s"
+                found += [f"{whose} {inner}" for inner in self._marked_fields(field.type_name, mark)]
         return found
 
     def retry(self, method: MethodDescriptorProto) -> str:

@@ -166,6 +166,7 @@ function isRepeatable(method, params) {
   if (method === 'Login') return !(params?.secondFactor || params?.second_factor); // a code works only once
   if (READS.has(method) || IDEMPOTENT.has(method) || ALSO_REPEATED.has(method)) return true;
   if (method === 'SendMessage' || method === 'RunCommand' || method === 'PressButton') return Boolean(params?.clientMessageId);
+  if (method === 'ScheduleMessage') return Boolean(params?.message?.clientMessageId);
   if (method === 'SendMessages') return Boolean(params?.messages?.every?.((message) => message?.clientMessageId));
   if (method === 'PostToHook') return Boolean(params?.idempotencyKey);
   if (method === 'CreateChannel') return Boolean(params?.channelId);

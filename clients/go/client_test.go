@@ -148,6 +148,25 @@ func TestALoginWithACodeIsNeverRepeated(t *testing.T) {
 	}
 }
 
+func TestAScheduledMessageIsRepeatedOnlyWithAnID(t *testing.T) {
+	for _, id := range []string{"", "i"} {
+		synctest.Test(t, func(t *testing.T) {
+			var calls atomic.Int32
+			client := connect(t, handlers{pb.Messenger_ScheduleMessage_FullMethodName: func(stream grpc.ServerStream, _ int) error {
+				if calls.Add(1) == 1 {
+					return rejection(codes.Aborted, "COMMIT_UNKNOWN")
+				}
+				return stream.SendMsg(&pb.ScheduleMessageResponse{})
+			}})
+			request := &pb.ScheduleMessageRequest{Message: &pb.SendMessageRequest{ClientMessageId: id}}
+			_, err := pb.NewMessengerClient(client).ScheduleMessage(t.Context(), request)
+			if isRepeated := calls.Load() > 1; isRepeated != (id != "") || isRepeated != (err == nil) {
+				t.Fatal(id, calls.Load(), err)
+			}
+		})
+	}
+}
+
 func TestAKeyIsWrittenAgainOnlyIfNothingWasStored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		client := connect(t, handlers{phalanx.KV_Propose_FullMethodName: func(stream grpc.ServerStream, call int) error {

@@ -35,6 +35,8 @@ func policyOf(request any) policy {
 		p.isIdempotent = request.GetChannelId() != ""
 	case *pb.SendMessageRequest:
 		p.isIdempotent = !lacksID(request)
+	case *pb.ScheduleMessageRequest:
+		p.isIdempotent = !lacksID(request.GetMessage())
 	case *pb.SendMessagesRequest:
 		p.isIdempotent = !slices.ContainsFunc(request.GetMessages(), lacksID)
 	case *pb.RunCommandRequest:

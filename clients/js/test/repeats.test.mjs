@@ -19,6 +19,7 @@ const CONDITIONAL = {
   PostToHook: { idempotencyKey: 'k' },
   PressButton: { clientMessageId: 'i' },
   RunCommand: { clientMessageId: 'i' },
+  ScheduleMessage: { message: { clientMessageId: 'i' } },
   SendMessage: { clientMessageId: 'i' },
   SendMessages: { messages: [{ clientMessageId: 'i' }] },
 };
@@ -32,7 +33,6 @@ test('the server proposes a command again only for these writes', () => {
   // A node repeats its own command, with the random id or token that it has drawn. A client's repeat would draw another.
   const ONLY_BY_A_NODE = ['CreateIncomingHook', 'CreateOutgoingHook', 'CreatePrivateChannel', 'EraseUser', 'MakeChannelPrivate', 'Register',
     'RenewSession', 'StopMail'];
-  const NOT_BY_LIBRARIES = ['ScheduleMessage']; // its id makes a repeat safe, but they do not look into `message`
   const ONLY_BY_A_CLIENT = ['FinalizeUpgrade']; // it is not forwarded, so a node that stops leading cannot repeat it
   const METHODS = {
     'handlers_erasure.c erase_prepare': ['EraseUser'],
@@ -63,7 +63,7 @@ test('the server proposes a command again only for these writes', () => {
       const place = `${path.split('/').at(-1)} ${captures(body, /^\w[\w ]* \**(\w+)\([^;{]*\)\n\{/gm)}`;
       return METHODS[place] ?? [place];
     }));
-  const expected = [...IDEMPOTENT, ...ONLY_BY_A_NODE, ...NOT_BY_LIBRARIES, ...Object.keys(CONDITIONAL).filter((name) => name !== 'CreateChannel')];
+  const expected = [...IDEMPOTENT, ...ONLY_BY_A_NODE, ...Object.keys(CONDITIONAL).filter((name) => name !== 'CreateChannel')];
   assert.deepEqual([...new Set(repeated)].sort(), expected.filter((name) => !ONLY_BY_A_CLIENT.includes(name)).sort());
 });
 

@@ -16,7 +16,7 @@ from conftest import PATIENCE_S, Node
 
 import raftogram
 from raftogram import _calls, _cluster, _errors, _sender
-from raftogram.v1 import accounts_pb2
+from raftogram.v1 import accounts_pb2, messaging_pb2
 
 
 def start_program(node, body):
@@ -267,6 +267,13 @@ def test_a_login_with_a_code_is_never_repeated():
     path = "/raftogram.v1.Accounts/Login"
     assert _calls._is_idempotent(path, accounts_pb2.LoginRequest(user_id="ann"))
     assert not _calls._is_idempotent(path, accounts_pb2.LoginRequest(user_id="ann", second_factor="123456"))
+
+
+def test_a_scheduled_message_is_repeated_only_with_an_id():
+    path, request = "/raftogram.v1.Messenger/ScheduleMessage", messaging_pb2.ScheduleMessageRequest()
+    assert not _calls._is_idempotent(path, request)
+    request.message.client_message_id = "i"
+    assert _calls._is_idempotent(path, request)
 
 
 def test_a_failed_mail_is_not_repeated():

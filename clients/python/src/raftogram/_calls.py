@@ -41,6 +41,8 @@ def _is_idempotent(path: str, request: Proto) -> bool:
         return bool(request.channel_id)
     if isinstance(request, pb.SendMessageRequest | pb.RunCommandRequest | pb.PressButtonRequest):
         return bool(request.client_message_id)
+    if isinstance(request, pb.ScheduleMessageRequest):
+        return bool(request.message.client_message_id)
     if isinstance(request, pb.SendMessagesRequest):
         return all(message.client_message_id for message in request.messages)
     if isinstance(request, accounts_pb2.LoginRequest):
