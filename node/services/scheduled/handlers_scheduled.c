@@ -8,6 +8,7 @@
 #include "services/messages/layouts.h"
 #include "services/messages/messages.h"
 #include "services/scheduled/rows.h"
+#include "services/scheduled/scheduled.h"
 
 #include <string.h>
 
@@ -137,6 +138,8 @@ static bool prepare_message(struct work *work)
     }
     if (request->is_reminder) {
         message.channel_id = message.author_id; /* as in scheduled_message() */
+        work->further_right =
+            scheduled_reminder_right(work->dispatch, work->call->caller.principal);
     }
     work->start = schedule_start;
     return messages_prepare_send(work, &message, prepare_addition);

@@ -1,14 +1,17 @@
 /* The tables of the service `scheduled`, and what its leader decides by the roles. */
 #include "base/errors.h"
+#include "chat/channels/conversation_queries.h"
 #include "chat/scheduled/scheduled.h"
 #include "dispatch/access/channel_access.h"
 #include "dispatch/access/sender_claims.h"
 #include "dispatch/command_rows.h"
 #include "dispatch/handler.h"
 #include "dispatch/login/account_status.h"
+#include "dispatch/login/login.h"
 #include "services/scheduled/scheduled.h"
 
 #include <assert.h>
+#include <string.h>
 
 extern const struct method_row scheduled_methods[];
 
@@ -42,6 +45,15 @@ int scheduled_find_claims(void *context, const struct scheduled *scheduled,
     return result == AUTH_NO_MEMORY ? ERR_NOMEM : 0;
 }
 
+uint32_t scheduled_reminder_right(struct dispatch *dispatch, const struct principal *caller)
+{
+    const struct bytes people = {caller->subject, strlen(caller->subject) + 1};
+    const bool may_send =
+        dispatch_offers(dispatch, caller, dispatch_method(DISPATCH_SCHEDULE_MESSAGE)) ||
+        chat_find_direct(dispatch->chat, people) == 0;
+    return may_send ? 0 : AUTH_PRIVATE_CREATE;
+}
+
 /* What it claims about a private answer counts only for the trial, and is decided anew later. */
 static enum node_outcome check(const struct leader_check *leader, const struct command *command)
 {
@@ -56,11 +68,13 @@ static enum node_outcome check(const struct leader_check *leader, const struct c
         !leader_check_is_caller(leader, change.added.user_id)) {
         return NODE_FORBIDDEN;
     }
+    if (scheduled_is_reminder(&change.added)) {
+        const uint32_t right = scheduled_reminder_right(leader->dispatch, leader->principal);
+        return leader_check_has_rights(leader, right) ? NODE_OK : NODE_FORBIDDEN;
+    }
     struct claims claims = claims_unpack(change.claims.on_channel);
     claims.is_for_policy = true;
-    return scheduled_is_reminder(&change.added)
-               ? NODE_OK
-               : leader_check_claims(leader, change.added.channel_id, claims);
+    return leader_check_claims(leader, change.added.channel_id, claims);
 }
 
 static const struct command_rule command_rules[] = {{COMMAND_SCHEDULED, .check = check}, {0}};

@@ -22,6 +22,16 @@ after(async () => {
   await s3.destroy();
 });
 
+test('a follower and the leader agree on who may set a reminder', async () => {
+  const [node] = world.cluster.followersOf(await world.cluster.leader());
+  const { session } = await world.person('viewer', ['reader']);
+  const request = { message: { text: 'x' }, isReminder: true, sendUnixMs: Date.now() + 30 * DAY_MS };
+  const remind = () => outcomeOf(world.team.connect(node, session, 'ScheduleMessage', request));
+  assert.equal(await remind(), 'PERMISSION_DENIED FORBIDDEN');
+  await boss.call('SetGuest', { userId: 'viewer', isGuest: true });
+  assert.equal(await remind(), 'OK');
+});
+
 test('a follower whose clock is a day ahead serves every protocol', async () => {
   const [node] = world.cluster.followersOf(await world.cluster.leader());
   setClock(node, DAY_MS);

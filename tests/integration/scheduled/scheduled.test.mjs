@@ -164,6 +164,19 @@ test('a reminder is unread, is pushed and reopens its channel; a note to oneself
   assert.equal(await joined(), 1);
 });
 
+test('a reminder opens no channel for an account that may send nowhere', async () => {
+  const [viewer, outsider] = [await world.person('viewer', ['reader']), await world.person('outsider', ['reader'])];
+  await refuses(viewer.schedule('', 'x'), 'PERMISSION_DENIED FORBIDDEN');
+  assert.equal(await viewer.own(), undefined);
+  for (const role of ['member', 'reader']) { // the second time it has the channel, and can write there
+    await boss.call('SetRoles', { userId: 'viewer', roles: [role] });
+    await viewer.schedule('', role);
+  }
+  await boss.call('SetGuest', { userId: 'outsider', isGuest: true });
+  await outsider.schedule('', 'x');
+  assert.equal((await outsider.call('OpenDirect')).channel.channelId, await outsider.own());
+});
+
 test('a bot schedules buttons and private answers, and can still take /remind', async () => {
   await boss.call('CreateBot', { userId: 'bot', roles: ['boss'] });
   const bot = world.as(bearer((await boss.call('CreateToken', { userId: 'bot', name: 't' })).token));
