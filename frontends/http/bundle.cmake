@@ -1,7 +1,7 @@
-# bundle(WEB OUT HASH): makes OUT/index.html, OUT/static-VERSION/ and the scripts of single sign-on
-# of the modules in WEB, with ESBUILD. VERSION is a digest of that folder's files, so they never
-# change under their URLs. Sets HASH to the SHA-256 of the inline script of index.html, in
-# hexadecimal. docs/design/web.md has the rules that the sources follow for this.
+# bundle(WEB OUT HASH): makes OUT/index.html, OUT/static-VERSION/, the service worker and the
+# scripts of single sign-on of the modules in WEB, with ESBUILD. VERSION is a digest of that folder's
+# files, so they never change under their URLs. Sets HASH to the SHA-256 of the inline script of
+# index.html, in hexadecimal. docs/design/web.md has the rules that the sources follow for this.
 
 # A style sheet, data or a worker that a script names. The second group is its name.
 set(NAMED_ASSET "'[.][.]?/([a-z_]+/)*([a-z_]+[.](css|json)|[a-z_]+_worker[.]js)'")
@@ -96,6 +96,19 @@ function(bundle_sign_on stage out)
           --entry-names=[name] --outdir=${out})
 endfunction()
 
+# At every start the browser checks the service worker, and each script that it imports.
+function(bundle_service_worker stage out)
+  file(READ ${stage}/service_worker.js text)
+  string(REGEX MATCH "self[.]importScripts[(][^)]+[)]" call "${text}")
+  string(REGEX MATCHALL "[.]/[^']+" paths "${call}")
+  foreach(path IN LISTS paths)
+    file(READ ${stage}/${path} script)
+    string(APPEND imported "${script}")
+  endforeach()
+  string(REPLACE "${call};" "${imported}" text "${text}")
+  file(WRITE ${out}/service_worker.js "${text}")
+endfunction()
+
 function(digest_folder folder digest_name)
   file(GLOB names RELATIVE ${folder} ${folder}/*)
   foreach(name IN LISTS names)
@@ -126,6 +139,7 @@ function(bundle web out hash_name)
   set(folder static-${version})
   file(RENAME ${files} ${out}/${folder})
   bundle_sign_on(${stage} ${out})
+  bundle_service_worker(${stage} ${out})
 
   file(WRITE ${stage}/inline.js "import './theme.js';\nimport './load_guard.js';\n")
   esbuild(${stage} inline.js --bundle --minify --outfile=inline.min.js)

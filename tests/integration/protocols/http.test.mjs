@@ -213,7 +213,7 @@ describe('HTTP', () => {
       const file = await exchange(leader, `/${name}`);
       assert.equal(file.status, 200, name);
       assert.equal(file.headers['content-type'], type);
-      const isBundled = ['signing_on.js', 'signed_on.js'].includes(name);
+      const isBundled = ['service_worker.js', 'signing_on.js', 'signed_on.js'].includes(name);
       if (!isBundled) assert.equal(file.text, readFileSync(join(ROOT, 'web', name), 'utf8'));
     }
   });
@@ -244,6 +244,12 @@ describe('HTTP', () => {
       const { status, headers } = await exchange(leader, target);
       assert.deepEqual([status, headers['cache-control']], wanted, target);
     }
+  });
+
+  test('the service worker is one file, so a start checks only one', async () => {
+    const { text } = await exchange(leader, '/service_worker.js');
+    assert.doesNotMatch(text, /importScripts/);
+    for (const event of ['push', 'fetch']) assert.ok(text.includes(`addEventListener('${event}'`), event);
   });
 
   test('a file that is known already is 304', async () => {
