@@ -9,6 +9,7 @@ import { CommandLookUps, mentionAt, typedMentions } from './typed_mentions.js';
 import { actions } from '../store/actions.js';
 import { openDirect } from '../people/new_directs.js';
 import { QUEUED } from '../lib/connection.js';
+import { EXPECTED_MS, MEMBERS_WARNING } from '../lib/held_calls.js';
 
 /**
  * @typedef {object} Parts
@@ -94,13 +95,15 @@ async function sendDirect(rest, { client, channels, send, goTo, isStillOpen }) {
 
 /** @type {NonNullable<Command['run']>} */
 async function invite(rest, { channels, details, channelId }) {
+  const typedAtMs = Date.now(); // the look-up may wait for a connection
   const mentions = await typedMentions(rest, new CommandLookUps());
   const others = mentions.reduceRight((left, { at, typed }) => left.slice(0, at) + left.slice(at + typed.length), rest);
   if (!/^([\s,]|and)*$/.test(others) || mentions.length === 0) throw new Error('name only people, as in /invite @ann @bob');
   const userIds = [...new Set(mentions.map(userIdOf))];
   const names = listOf(userIds);
   const exposes = channels.isPrivate(channelId) && !channels.get(channelId)?.isDirect;
-  const isAgreed = () => !exposes || confirmed({ title: `Add ${names}?`, text: 'They will be able to read this private channel.', action: 'Add' });
+  const text = [exposes && 'They will be able to read this private channel.', Date.now() - typedAtMs >= EXPECTED_MS && MEMBERS_WARNING].filter(Boolean).join(' ');
+  const isAgreed = () => !text || confirmed({ title: `Add ${names}?`, text, action: 'Add' });
   const outcome = await details.invite(channelId, userIds, isAgreed);
   if (outcome !== 'stored') return outcome && QUEUED;
   return `${names} ${userIds.length > 1 ? 'are members' : 'is a member'} of this channel.`; // some may have been before

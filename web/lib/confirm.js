@@ -4,9 +4,10 @@ import { make } from './dom.js';
 /**
  * @param {{title: string, text: string, quote?: string, action: string}} question `quote` shows what it is about, and
  *   `action` labels the button that confirms
+ * @param {AbortSignal} [signal] withdraws it
  * @returns {Promise<boolean>}
  */
-export function confirmed({ title, text, quote, action }) {
+export function confirmed({ title, text, quote, action }, signal) {
   const dialog = make('dialog', { id: 'confirm-dialog', 'aria-labelledby': 'confirm-title', 'aria-describedby': 'confirm-text' },
     make('form', { method: 'dialog' },
       make('h2', { id: 'confirm-title', dir: 'auto' }, title),
@@ -17,6 +18,7 @@ export function confirmed({ title, text, quote, action }) {
         make('li', {}, make('button', { type: 'submit', class: 'button danger', value: 'yes' }, action)))));
   document.body.append(dialog);
   dialog.showModal();
+  signal?.addEventListener('abort', () => dialog.close());
   return new Promise((done) => {
     dialog.addEventListener('close', () => {
       dialog.remove();

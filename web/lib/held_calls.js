@@ -9,7 +9,7 @@ import { CALL_OPTIONS } from './forms.js';
 /**
  * @typedef {object} Notice
  * @property {() => void} show
- * @property {() => Promise<boolean>} reconfirm asks if the user may no longer expect the call, and resolves to whether it has
+ * @property {(warning: string) => Promise<boolean>} reconfirm asks if the user may no longer expect the call, and resolves to whether it has
  * @property {() => void} begin the call can no longer be cancelled
  * @property {(error?: any) => void} end
  */
@@ -18,10 +18,15 @@ import { CALL_OPTIONS } from './forms.js';
 /** For callers that repeat a call themselves. */
 export const UNHELD = { ...CALL_OPTIONS, isUnheld: true };
 
+/** After that, a call that could do harm asks again. By the wall clock, which also runs while the device sleeps. */
+export const EXPECTED_MS = 60000;
+export const MEMBERS_WARNING = 'People may have joined or left the channel meanwhile.';
+
 const PROVEN_MS = 250; // a response that recent stands in for the probe
 const PAUSE_MS = 1000;
 const OF_BOTS = ['RunCommand', 'PressButton', 'UseElement', 'UseView', 'RunShortcut']; // their ids make them repeatable
 const IRREVERSIBLE = ['EraseUser', 'PurgeChannel', 'DeleteChannel', 'DeleteEmoji', 'MakeChannelPrivate', 'FinalizeUpgrade'];
+const OF_MEMBERS = ['AddChannelMembers', 'RemoveChannelMember'];
 const ANONYMOUS = ['Login', 'Register', 'RequestPasswordReset', 'ConfirmEmail'];
 
 /** By method. */
@@ -65,10 +70,11 @@ let respondedAtMs = -Infinity;
  * write's `method`.
  * @template Result
  * @param {string} method
- * @param {() => Promise<Result>} attempt
+ * @param {(signal?: AbortSignal) => Promise<Result>} attempt
+ * @param {string} [warning] why to ask again after a long wait
  * @returns {Promise<Result>}
  */
-export async function held(method, attempt, isIrreversible = false) {
+export async function held(method, attempt, warning) {
   if (!host) return attempt();
   const { client, notify } = host;
   const [isOfBot, isAnonymous] = [OF_BOTS.includes(method), ANONYMOUS.includes(method) || tab.isLocked || !session.identity];
@@ -81,11 +87,11 @@ export async function held(method, attempt, isIrreversible = false) {
     const timer = setTimeout(notice.show, isDown() ? 0 : DEFER_MS + client.slackMs);
     if (mustProbe) await probe(client, isAnonymous, controller.signal);
     clearTimeout(timer);
-    if (isIrreversible && !controller.signal.aborted && await notice.reconfirm()) continue; // the connection may be gone again
+    if (warning && !controller.signal.aborted && await notice.reconfirm(warning)) continue; // the connection may be gone again
     try {
       notice.begin();
       if (controller.signal.aborted) throw doubt ?? Object.assign(new Error('cancelled'), { code: Status.CANCELLED, reason: 'CANCELLED' });
-      const result = await attempt();
+      const result = await attempt(isAnonymous ? undefined : controller.signal);
       notice.end();
       return result;
     } catch (/** @type {any} */ error) {
@@ -107,6 +113,12 @@ async function probe(client, isAnonymous, signal) {
   while (await read().then(() => false, isUnreachable));
 }
 
+/** @param {string} method */
+function warningOf(method) {
+  if (IRREVERSIBLE.includes(method)) return 'It cannot be undone.';
+  return OF_MEMBERS.includes(method) ? MEMBERS_WARNING : '';
+}
+
 /** @type {(client: Client, notify: Notify) => void} Makes `client.call` hold the methods of LABELS. */
 export function holdCalls(client, notify) {
   const call = /** @type {(method: string, params?: object, options?: any) => Promise<any>} */ (client.call.bind(client));
@@ -114,6 +126,7 @@ export function holdCalls(client, notify) {
   client.on(/** @type {any} */ ('received'), () => { respondedAtMs = performance.now(); });
   client.call = /** @type {typeof call} */ (method, params, options) => {
     if (!LABELS.has(method) || options?.isUnheld) return call(method, params, options);
-    return held(method, () => call(method, params, options), IRREVERSIBLE.includes(method));
+    // Without the signal, a call could wait in the client until the next person logs in.
+    return held(method, (signal) => call(method, params, { signal, ...options }), warningOf(method));
   };
 }

@@ -6,7 +6,7 @@ import { WAITING } from '../lib/connection.js';
 import { make } from '../lib/dom.js';
 import { explain } from '../lib/format.js';
 import { button } from '../lib/forms.js';
-import { holdCalls } from '../lib/held_calls.js';
+import { EXPECTED_MS, holdCalls } from '../lib/held_calls.js';
 import { memory } from '../lib/memory.js';
 import { watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
@@ -14,7 +14,6 @@ import { tab } from '../store/state.js';
 /** @typedef {{id: string, label: string, isSent?: boolean}} Note all that is stored of a call */
 
 const NOTES_MAX = 50;
-const EXPECTED_MS = 60000; // by the wall clock, which also runs while the device sleeps
 const REPLY_MS = 1500; // for other tabs to name their calls
 
 /** @type {Set<string>} the notes that are known to have a tab */
@@ -63,10 +62,10 @@ function notify({ label, isOfBot, isAnonymous, cancel }) {
       element = isOfBot ? alertWith(`${label}: waiting for a connection…`, 'Cancel', cancel) : showDialog(label, cancel);
       if (isOfBot) element.lastChild?.remove(); // “Dismiss” would be taken for cancelling
     },
-    async reconfirm() {
+    async reconfirm(warning) {
       if (Date.now() - agreed.atMs < EXPECTED_MS && agreed.dialogs.every((dialog) => dialog.matches(':modal'))) return false;
       hide();
-      if (!await confirmed({ title: 'Do you still want this?', text: `${label} had to wait for the connection. It cannot be undone.`, action: 'Continue' })) cancel();
+      if (!await confirmed({ title: 'Do you still want this?', text: `${label} had to wait for the connection. ${warning}`, action: 'Continue' })) cancel();
       agreed = { atMs: Date.now(), dialogs: [] };
       return true;
     },

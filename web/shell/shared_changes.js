@@ -1,7 +1,8 @@
 // Sends the queued changes of what colleagues can change too. A deferred one first checks what has happened meanwhile.
 import { Status } from '../raftogram.js';
 import { isGuest } from '../guests/guests.js';
-import { UNHELD } from '../lib/held_calls.js';
+import { confirmed } from '../lib/confirm.js';
+import { EXPECTED_MS, MEMBERS_WARNING, UNHELD } from '../lib/held_calls.js';
 import { isMemberChange } from '../lib/story.js';
 import { directory } from '../people/directory.js';
 import { nameText } from '../people/names.js';
@@ -39,9 +40,34 @@ export async function setTopic({ client, details }, { channelId, topic, before }
   return details.changed((await client.call('SetTopic', { channelId, topic }, UNHELD)).channel);
 }
 
+let agreed = { id: '', atMs: 0 };
+
+/**
+ * A public channel does not record who has come and gone, so the user decides. An unseen question would hold up all tabs.
+ * @type {(action: import('../store/actions.js').Action, channelName: string) => Promise<void>}
+ */
+async function reconfirm({ id, atMs, args: { userIds, isAdded } }, channelName) {
+  if (Date.now() - (agreed.id === id ? agreed.atMs : atMs) < EXPECTED_MS) return;
+  const isUnseen = () => document.hidden || tab.isLocked;
+  const names = new Intl.ListFormat('en').format(userIds.map(nameText));
+  const asking = new AbortController();
+  document.addEventListener('visibilitychange', () => asking.abort(), { signal: asking.signal });
+  const isAgreed = !isUnseen() && await confirmed({
+    title: 'Do you still want this?',
+    quote: isAdded ? `Add ${names} to #${channelName}` : `Remove ${names} from #${channelName}`,
+    text: `It had to wait for the connection. ${MEMBERS_WARNING}`,
+    action: isAdded ? 'Add' : 'Remove',
+  }, asking.signal);
+  const isWithdrawn = asking.signal.aborted || isUnseen();
+  asking.abort();
+  if (!isAgreed) throw Object.assign(new Error('you have cancelled it'), isWithdrawn && { code: Status.UNAVAILABLE });
+  agreed = { id, atMs: Date.now() };
+}
+
 /** @type {Send} `guestIds` are those whom the user has agreed to as guests. */
 export async function changeMembers({ client, details }, { channelId, userIds, isAdded, guestIds, lastSequence }, action) {
   const now = await read(client, channelId);
+  if (now && !now.isPrivate) await reconfirm(action, now.name || channelId);
   const changed = isLate(action) && now?.isPrivate ? await changedSince(client, channelId, lastSequence) : new Map();
   if (isAdded && session.hello?.hasAccounts) directory.learn((await client.call('GetUsers', { userIds }, UNHELD)).users);
   for (const userId of userIds) {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
-import { say, shot } from '../lib/browser.mjs';
+import { exposeApp, say, shot } from '../lib/browser.mjs';
 import { openDetails } from '../lib/details.mjs';
 import { RETRY, office, press, see } from '../lib/office.mjs';
 import { PASSWORD } from '../lib/team.mjs';
@@ -78,8 +78,9 @@ test('in a silent tunnel, it also asks again if its dialog was closed', async ()
   await page.getByRole('button', { name: /Make it private/ }).click();
   await see(page, '#make-private-dialog');
   page.isSilent = true;
-  await page.clock.fastForward(1000);
   await page.$eval('#make-private-form', (form) => {
+    const now = performance.now.bind(performance);
+    performance.now = () => now() + 1000; // in this task, or a late response could stand in for the probe
     form.requestSubmit();
     form.closest('dialog').close();
   });
@@ -99,6 +100,92 @@ test('the login screen cancels a held call', async () => {
   });
   await page.reconnect();
   assert.deepEqual(await page.evaluate(() => window.ended), ['CANCELLED', 'CANCELLED']);
+});
+
+test('the login screen also cancels a call that has lost its connection after the probe', async () => {
+  const page = await open(scene.ann, '#general');
+  await page.cut();
+  await page.evaluate(async () => {
+    const { client, lock } = await window.importApp();
+    const { call } = client;
+    client.call = async () => ({}); // the probe
+    window.ended = call('CreateChannel', { channelId: 'slipped' }, { retry: true }).then(() => 'sent', ({ reason }) => reason);
+    client.call = call;
+    await new Promise((done) => { setTimeout(done); });
+    lock();
+  });
+  await page.reconnect();
+  assert.equal(await page.evaluate(() => window.ended), 'CANCELLED');
+});
+
+test('what waits at a logout is never sent, by any tab', async () => {
+  const { code } = await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY);
+  const leo = await scene.team.register(code, 'leo');
+  await leo.call('JoinChannel', { channelId: 'general' }, RETRY);
+  const page = await open(leo, '#general');
+  const other = await page.context().newPage();
+  await exposeApp(other);
+  await makeCuttable(other);
+  await other.goto(page.url());
+  await see(other, '#composer-text:enabled');
+  const sent = [];
+  for (const tab of [page, other]) {
+    tab.on('websocket', (socket) => socket.on('framesent', ({ payload }) => sent.push(payload)));
+    await tab.cut();
+  }
+  await other.evaluate(() => { window.client.call('CreateChannel', { channelId: 'held-back' }, { retry: true }).catch(() => {}); });
+  await see(other, '#held-dialog');
+  await page.evaluate(() => { window.client.call('PressButton', { actionId: 'held-back' }, { retry: true }).catch(() => {}); });
+  await say(page, '/topic held-back');
+  await page.$eval('#name-button', (button) => button.click());
+  await press(page, 'Log out');
+  await Promise.all([page.waitForEvent('load'), other.waitForEvent('load'), press(page, 'Discard and log out')]);
+  assert.deepEqual(await page.evaluate(() => Object.entries(localStorage).filter((entry) => /leo|held/.test(entry))), []);
+  await Promise.all([page.reconnect(), other.reconnect()]);
+  await page.fill('[autocomplete=username]', 'bob');
+  await page.fill('[type=password]', PASSWORD);
+  await page.keyboard.press('Enter');
+  for (const tab of [page, other]) await see(tab, '#sidebar a', 'general');
+  assert.match(sent.join(), /Authenticate/);
+  assert.doesNotMatch(sent.join(), /held-back/);
+});
+
+test('a late invitation to a public channel asks again, in a tab that is seen', async () => {
+  const channelId = 'lobby';
+  await scene.channel(channelId, scene.ann);
+  await scene.bob.call('LeaveChannel', { channelId }, RETRY);
+  const isIn = async () => (await scene.bob.call('ListChannels', { prefix: channelId, joinedOnly: true }, RETRY)).channels.length > 0;
+  const page = await open(scene.ann, '#lobby');
+  const setHidden = (isHidden) => page.evaluate((value) => {
+    Object.defineProperty(document, 'hidden', { value, configurable: true }).dispatchEvent(new Event('visibilitychange'));
+  }, isHidden);
+  const late = async (begin) => {
+    await page.cut();
+    await begin();
+    for (const method of ['JoinChannel', 'LeaveChannel']) await scene.bob.call(method, { channelId }, RETRY);
+    await page.clock.fastForward('01:01');
+    await page.reconnect();
+    await until('a question or the change', async () => await page.isVisible('#confirm-dialog') || isIn());
+    assert.equal(await isIn(), false);
+  };
+  const invite = async () => {
+    await say(page, '/invite @bob ');
+    await see(page, '#conversation', 'once you are connected');
+  };
+  await late(() => say(page, '/invite @bob ').then(() => see(page, '#send-alerts', 'waiting'))); // for the account
+  await press(page, 'Cancel', '#confirm-dialog');
+  await late(invite);
+  await shot(page, 'tunnel-invite');
+  await press(page, 'Cancel', '#confirm-dialog');
+  await page.locator('#sidebar-note', { hasText: 'Nobody was added' }).waitFor({ state: 'attached' });
+  await late(() => page.evaluate(() => { window.client.call('AddChannelMembers', { channelId: 'lobby', userIds: ['bob'] }).catch(() => {}); }));
+  await press(page, 'Cancel', '#confirm-dialog');
+  await late(invite);
+  await setHidden(true);
+  await page.locator('#confirm-dialog').waitFor({ state: 'detached' });
+  await setHidden(false);
+  await press(page, 'Add', '#confirm-dialog');
+  await until('the invitation', isIn);
 });
 
 test('a bot’s command in an unstarted conversation keeps its text until it has run', async () => {
