@@ -16,6 +16,7 @@ extern const struct leader_job *const people_jobs[];
 extern const struct leader_job *const scheduled_jobs[];
 extern const struct leader_job *const slack_jobs[];
 extern const struct leader_job *const trash_jobs[];
+extern const struct leader_job *const views_jobs[];
 
 /* All of these, for job_runner_create(). */
 extern const struct leader_job *const *const feature_jobs[];

@@ -1,4 +1,4 @@
-/* The service `views`. */
+/* The service `views`: apps' modals and Homes. */
 #ifndef RAFTOGRAM_SERVICES_VIEWS_H
 #define RAFTOGRAM_SERVICES_VIEWS_H
 

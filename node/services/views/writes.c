@@ -1,0 +1,64 @@
+/* The steps of a write that reads state and parses JSON first, in its caller's turn on a reader. */
+#include "base/errors.h"
+#include "services/views/views_internal.h"
+
+#include <stdlib.h>
+
+static void destroy_write(void *kept)
+{
+    struct view_write *write = kept;
+    message_unref(write->trigger.message);
+    buf_finish(&write->record);
+    buf_finish(&write->texts);
+    buf_finish(&write->values);
+    buf_finish(&write->interaction);
+    free(write);
+}
+
+static void plan_and_submit(struct reader_job *job, struct reader *reader)
+{
+    struct work *work = CONTAINER_OF(job, struct work, job);
+    struct view_write *write = work->kept;
+    if (!write->plan(write)) {
+        return;
+    }
+    struct buf value = {0};
+    view_change_encode(&write->change, &value);
+    struct command command = {.kind = COMMAND_VIEW, .value = buf_bytes(&value)};
+    work_name_sender(work, &command);
+    work->command.failed |= buf_failed(&value) || buf_failed(&write->texts) ||
+                            buf_failed(&write->values) || buf_failed(&write->interaction);
+    const bool is_prepared = work_prepare_command(work, &command);
+    buf_finish(&value);
+    if (is_prepared) {
+        work_submit(work);
+    }
+}
+
+static void on_caught_up(struct catch_up *catch_up, const struct dispatch_status *status)
+{
+    struct work *work = CONTAINER_OF(catch_up, struct view_write, catch_up)->work;
+    if (status->code == DISPATCH_OK) {
+        work_post(work, plan_and_submit);
+    } else {
+        work->call->status = *status;
+        dispatch_finish_work(work, NULL);
+    }
+}
+
+void views_start_write(struct work *work, bool (*plan)(struct view_write *write))
+{
+    struct view_write *write = calloc(1, sizeof(*write));
+    if (write == NULL) {
+        work_finish_with_error(work, ERR_NOMEM);
+        return;
+    }
+    write->work = work;
+    write->plan = plan;
+    write->catch_up.done = on_caught_up;
+    work_keep(work, write, destroy_write);
+    if (!catch_up_await(work->dispatch, &write->catch_up)) {
+        work->request.outcome = NODE_OVERLOADED;
+        work_finish_with_outcome(work);
+    }
+}
