@@ -56,6 +56,8 @@ bool blocks_find(const json_t *root, const char *block_id, const char *action_id
 bool blocks_is_dispatched(const struct blocks_element *element);
 /* Returns a view of the element's VALUE; NULL if it has none. */
 json_t *blocks_value_of(const json_t *values, const struct blocks_element *element);
+/* Returns the channel that is chosen in a select with `response_url_enabled`; else NULL. */
+const char *blocks_response_channel(const json_t *values, const struct blocks_element *element);
 
 /* ---- values.c ---- */
 

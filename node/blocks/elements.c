@@ -192,6 +192,16 @@ bool blocks_is_dispatched(const struct blocks_element *element)
            json_is_true(json_object_get(element->block, "dispatch_action"));
 }
 
+const char *blocks_response_channel(const json_t *values, const struct blocks_element *element)
+{
+    const char *id = json_string_value(blocks_value_of(values, element));
+    const bool is_channel =
+        element->type->kind == VALUE_CHANNEL || element->type->kind == VALUE_CONVERSATION;
+    const bool is_enabled =
+        is_channel && json_is_true(json_object_get(element->json, "response_url_enabled"));
+    return is_enabled && id != NULL && strlen(id) <= SLACK_OWN_ID_BYTES_MAX ? id : NULL;
+}
+
 /* ---- what an element offers ---- */
 
 const char *element_read_id(const struct blocks_element *element, const char *given,

@@ -92,6 +92,7 @@ const (
 	UseViewRequest_SUBMIT  UseViewRequest_Operation = 1
 	UseViewRequest_CLOSE   UseViewRequest_Operation = 2 // the modal on top
 	UseViewRequest_CLEAR   UseViewRequest_Operation = 3 // all modals of the stack
+	UseViewRequest_KEEP    UseViewRequest_Operation = 4 // they are still shown; without any use they close after 55 minutes
 )
 
 // Enum value maps for UseViewRequest_Operation.
@@ -101,12 +102,14 @@ var (
 		1: "SUBMIT",
 		2: "CLOSE",
 		3: "CLEAR",
+		4: "KEEP",
 	}
 	UseViewRequest_Operation_value = map[string]int32{
 		"ELEMENT": 0,
 		"SUBMIT":  1,
 		"CLOSE":   2,
 		"CLEAR":   3,
+		"KEEP":    4,
 	}
 )
 
@@ -724,15 +727,21 @@ func (x *OpenHomeRequest) GetClientMessageId() string {
 }
 
 type View struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	ViewId        string                 `protobuf:"bytes,1,opt,name=view_id,json=viewId,proto3" json:"view_id,omitempty"`
-	BotId         string                 `protobuf:"bytes,2,opt,name=bot_id,json=botId,proto3" json:"bot_id,omitempty"`
-	Content       string                 `protobuf:"bytes,3,opt,name=content,proto3" json:"content,omitempty"`                             // JSON: `type`, `blocks`, and a modal's `title`, `submit` and `close`
-	Hash          string                 `protobuf:"bytes,4,opt,name=hash,proto3" json:"hash,omitempty"`                                   // changes with every update
-	Errors        string                 `protobuf:"bytes,5,opt,name=errors,proto3" json:"errors,omitempty"`                               // JSON: {BLOCK_ID: TEXT}, the app's objections to the latest submission; may be empty
-	IsSubmitted   bool                   `protobuf:"varint,6,opt,name=is_submitted,json=isSubmitted,proto3" json:"is_submitted,omitempty"` // the app has not yet responded to the latest submission
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	ViewId      string                 `protobuf:"bytes,1,opt,name=view_id,json=viewId,proto3" json:"view_id,omitempty"`
+	BotId       string                 `protobuf:"bytes,2,opt,name=bot_id,json=botId,proto3" json:"bot_id,omitempty"`
+	Content     string                 `protobuf:"bytes,3,opt,name=content,proto3" json:"content,omitempty"`                             // JSON: `type`, `blocks`, and a modal's `title`, `submit` and `close`
+	Hash        string                 `protobuf:"bytes,4,opt,name=hash,proto3" json:"hash,omitempty"`                                   // changes with every update
+	Errors      string                 `protobuf:"bytes,5,opt,name=errors,proto3" json:"errors,omitempty"`                               // JSON: {BLOCK_ID: TEXT}, the app's objections to the latest submission; may be empty
+	IsSubmitted bool                   `protobuf:"varint,6,opt,name=is_submitted,json=isSubmitted,proto3" json:"is_submitted,omitempty"` // the app has not yet responded to the latest submission
+	// The person never gets this and the following fields.
+	PrivateMetadata string `protobuf:"bytes,7,opt,name=private_metadata,json=privateMetadata,proto3" json:"private_metadata,omitempty"`
+	CallbackId      string `protobuf:"bytes,8,opt,name=callback_id,json=callbackId,proto3" json:"callback_id,omitempty"`
+	ExternalId      string `protobuf:"bytes,9,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"`
+	RootViewId      string `protobuf:"bytes,10,opt,name=root_view_id,json=rootViewId,proto3" json:"root_view_id,omitempty"`
+	PreviousViewId  string `protobuf:"bytes,11,opt,name=previous_view_id,json=previousViewId,proto3" json:"previous_view_id,omitempty"` // the modal below it; may be empty
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *View) Reset() {
@@ -807,17 +816,54 @@ func (x *View) GetIsSubmitted() bool {
 	return false
 }
 
+func (x *View) GetPrivateMetadata() string {
+	if x != nil {
+		return x.PrivateMetadata
+	}
+	return ""
+}
+
+func (x *View) GetCallbackId() string {
+	if x != nil {
+		return x.CallbackId
+	}
+	return ""
+}
+
+func (x *View) GetExternalId() string {
+	if x != nil {
+		return x.ExternalId
+	}
+	return ""
+}
+
+func (x *View) GetRootViewId() string {
+	if x != nil {
+		return x.RootViewId
+	}
+	return ""
+}
+
+func (x *View) GetPreviousViewId() string {
+	if x != nil {
+		return x.PreviousViewId
+	}
+	return ""
+}
+
 type SetViewRequest struct {
-	state         protoimpl.MessageState   `protogen:"open.v1"`
-	Operation     SetViewRequest_Operation `protobuf:"varint,1,opt,name=operation,proto3,enum=raftogram.v1.SetViewRequest_Operation" json:"operation,omitempty"`
-	Trigger       *InteractionResponse     `protobuf:"bytes,2,opt,name=trigger,proto3" json:"trigger,omitempty"` // the interaction that it responds to
-	ViewId        string                   `protobuf:"bytes,3,opt,name=view_id,json=viewId,proto3" json:"view_id,omitempty"`
-	UserId        string                   `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"` // of PUBLISH
-	Content       string                   `protobuf:"bytes,5,opt,name=content,proto3" json:"content,omitempty"`
-	Hash          string                   `protobuf:"bytes,6,opt,name=hash,proto3" json:"hash,omitempty"` // not empty: the view must still have it
-	Errors        string                   `protobuf:"bytes,7,opt,name=errors,proto3" json:"errors,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState   `protogen:"open.v1"`
+	Operation       SetViewRequest_Operation `protobuf:"varint,1,opt,name=operation,proto3,enum=raftogram.v1.SetViewRequest_Operation" json:"operation,omitempty"`
+	Trigger         *InteractionResponse     `protobuf:"bytes,2,opt,name=trigger,proto3" json:"trigger,omitempty"`                                         // the interaction that it responds to
+	ViewId          string                   `protobuf:"bytes,3,opt,name=view_id,json=viewId,proto3" json:"view_id,omitempty"`                             // of UPDATE, CLOSE, CLEAR and REJECT, without a trigger
+	UserId          string                   `protobuf:"bytes,4,opt,name=user_id,json=userId,proto3" json:"user_id,omitempty"`                             // of PUBLISH
+	Content         string                   `protobuf:"bytes,5,opt,name=content,proto3" json:"content,omitempty"`                                         // JSON: Slack's view, which may have `private_metadata`, `callback_id` and `external_id`
+	Hash            string                   `protobuf:"bytes,6,opt,name=hash,proto3" json:"hash,omitempty"`                                               // not empty: the view must still have it
+	Errors          string                   `protobuf:"bytes,7,opt,name=errors,proto3" json:"errors,omitempty"`                                           // JSON: {BLOCK_ID: TEXT}
+	KeepsSubmission bool                     `protobuf:"varint,8,opt,name=keeps_submission,json=keepsSubmission,proto3" json:"keeps_submission,omitempty"` // of PUSH: it is not the response to the submission that is its trigger
+	RequestId       string                   `protobuf:"bytes,9,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`                    // non-empty: a repeat has no effect while the view is unchanged
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *SetViewRequest) Reset() {
@@ -899,6 +945,20 @@ func (x *SetViewRequest) GetErrors() string {
 	return ""
 }
 
+func (x *SetViewRequest) GetKeepsSubmission() bool {
+	if x != nil {
+		return x.KeepsSubmission
+	}
+	return false
+}
+
+func (x *SetViewRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
 type SetViewResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	View          *View                  `protobuf:"bytes,1,opt,name=view,proto3" json:"view,omitempty"`
@@ -944,11 +1004,14 @@ func (x *SetViewResponse) GetView() *View {
 }
 
 type GetViewsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Trigger       *InteractionResponse   `protobuf:"bytes,1,opt,name=trigger,proto3" json:"trigger,omitempty"`          // for its modals
-	BotId         string                 `protobuf:"bytes,2,opt,name=bot_id,json=botId,proto3" json:"bot_id,omitempty"` // without a trigger: for its Home
-	AfterVersion  uint64                 `protobuf:"varint,3,opt,name=after_version,json=afterVersion,proto3" json:"after_version,omitempty"`
-	WaitMs        uint32                 `protobuf:"varint,4,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"` // how long to wait for another version than after_version; at most 25,000
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Trigger      *InteractionResponse   `protobuf:"bytes,1,opt,name=trigger,proto3" json:"trigger,omitempty"`          // for its modals
+	BotId        string                 `protobuf:"bytes,2,opt,name=bot_id,json=botId,proto3" json:"bot_id,omitempty"` // without a trigger: for its Home
+	AfterVersion uint64                 `protobuf:"varint,3,opt,name=after_version,json=afterVersion,proto3" json:"after_version,omitempty"`
+	WaitMs       uint32                 `protobuf:"varint,4,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"` // how long to wait for another version than after_version; at most 25,000
+	// An app reads one of its views by either id. wait_ms then waits for as long as the view is_submitted.
+	ViewId        string `protobuf:"bytes,5,opt,name=view_id,json=viewId,proto3" json:"view_id,omitempty"`
+	ExternalId    string `protobuf:"bytes,6,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1009,6 +1072,20 @@ func (x *GetViewsRequest) GetWaitMs() uint32 {
 		return x.WaitMs
 	}
 	return 0
+}
+
+func (x *GetViewsRequest) GetViewId() string {
+	if x != nil {
+		return x.ViewId
+	}
+	return ""
+}
+
+func (x *GetViewsRequest) GetExternalId() string {
+	if x != nil {
+		return x.ExternalId
+	}
+	return ""
 }
 
 type GetViewsResponse struct {
@@ -1201,9 +1278,10 @@ func (x *ReadInteractionRequest) GetSequence() uint64 {
 
 type ReadInteractionResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	View          *View                  `protobuf:"bytes,1,opt,name=view,proto3" json:"view,omitempty"`
-	Values        string                 `protobuf:"bytes,2,opt,name=values,proto3" json:"values,omitempty"`
-	Message       *StoredMessage         `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	View          *View                  `protobuf:"bytes,1,opt,name=view,proto3" json:"view,omitempty"`                                        // as it was then; for an opening, the current Home, if there is one
+	Values        string                 `protobuf:"bytes,2,opt,name=values,proto3" json:"values,omitempty"`                                    // as in UseElement; ignore the block id ""
+	Message       *StoredMessage         `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`                                  // with the content of its latest edit
+	ThreadUnixMs  int64                  `protobuf:"varint,4,opt,name=thread_unix_ms,json=threadUnixMs,proto3" json:"thread_unix_ms,omitempty"` // the time of that message's root, if it is a reply
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1257,6 +1335,13 @@ func (x *ReadInteractionResponse) GetMessage() *StoredMessage {
 		return x.Message
 	}
 	return nil
+}
+
+func (x *ReadInteractionResponse) GetThreadUnixMs() int64 {
+	if x != nil {
+		return x.ThreadUnixMs
+	}
+	return 0
 }
 
 type AppendStreamRequest struct {
@@ -1833,7 +1918,10 @@ func (*GetAssistantThreadsResponse) Descriptor() ([]byte, []int) {
 
 type FindChannelNameRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                            // without "#"
+	ChannelId     string                 `protobuf:"bytes,2,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"` // if the caller can see this channel, `name` is ignored
+	Sequence      uint64                 `protobuf:"varint,3,opt,name=sequence,proto3" json:"sequence,omitempty"`                   // returns the time of this message in place of `channel`
+	ListedIds     []string               `protobuf:"bytes,4,rep,name=listed_ids,json=listedIds,proto3" json:"listed_ids,omitempty"` // at most 250 channels, whose names are wanted
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1875,8 +1963,36 @@ func (x *FindChannelNameRequest) GetName() string {
 	return ""
 }
 
+func (x *FindChannelNameRequest) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
+}
+
+func (x *FindChannelNameRequest) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *FindChannelNameRequest) GetListedIds() []string {
+	if x != nil {
+		return x.ListedIds
+	}
+	return nil
+}
+
 type FindChannelNameResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Channel *Channel               `protobuf:"bytes,1,opt,name=channel,proto3" json:"channel,omitempty"` // absent if the caller can see none
+	// The id that a send to `name` should have, also for a caller who may not read there. Empty: there is none.
+	SendTo        string   `protobuf:"bytes,2,opt,name=send_to,json=sendTo,proto3" json:"send_to,omitempty"`
+	NeedsBinding  bool     `protobuf:"varint,3,opt,name=needs_binding,json=needsBinding,proto3" json:"needs_binding,omitempty"` // the name keeps this channel only after a BindChannelName
+	TsOffset      uint32   `protobuf:"varint,4,opt,name=ts_offset,json=tsOffset,proto3" json:"ts_offset,omitempty"`             // what Slack's `ts` adds to the channel's sequences
+	UnixMs        int64    `protobuf:"varint,5,opt,name=unix_ms,json=unixMs,proto3" json:"unix_ms,omitempty"`                   // of `sequence`; 0: the caller cannot read that message
+	Names         []string `protobuf:"bytes,6,rep,name=names,proto3" json:"names,omitempty"`                                    // one for each of listed_ids; empty if it has none for the caller
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1911,9 +2027,53 @@ func (*FindChannelNameResponse) Descriptor() ([]byte, []int) {
 	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{32}
 }
 
+func (x *FindChannelNameResponse) GetChannel() *Channel {
+	if x != nil {
+		return x.Channel
+	}
+	return nil
+}
+
+func (x *FindChannelNameResponse) GetSendTo() string {
+	if x != nil {
+		return x.SendTo
+	}
+	return ""
+}
+
+func (x *FindChannelNameResponse) GetNeedsBinding() bool {
+	if x != nil {
+		return x.NeedsBinding
+	}
+	return false
+}
+
+func (x *FindChannelNameResponse) GetTsOffset() uint32 {
+	if x != nil {
+		return x.TsOffset
+	}
+	return 0
+}
+
+func (x *FindChannelNameResponse) GetUnixMs() int64 {
+	if x != nil {
+		return x.UnixMs
+	}
+	return 0
+}
+
+func (x *FindChannelNameResponse) GetNames() []string {
+	if x != nil {
+		return x.Names
+	}
+	return nil
+}
+
 type BindChannelNameRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                            // without "#"
+	ChannelId     string                 `protobuf:"bytes,2,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"` // a private one must have the bot as a member; empty: an admin removes the binding
+	BotId         string                 `protobuf:"bytes,3,opt,name=bot_id,json=botId,proto3" json:"bot_id,omitempty"`             // needs `users`; empty: the calling bot, which has no effect until format 12 is in use
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1951,6 +2111,20 @@ func (*BindChannelNameRequest) Descriptor() ([]byte, []int) {
 func (x *BindChannelNameRequest) GetName() string {
 	if x != nil {
 		return x.Name
+	}
+	return ""
+}
+
+func (x *BindChannelNameRequest) GetChannelId() string {
+	if x != nil {
+		return x.ChannelId
+	}
+	return ""
+}
+
+func (x *BindChannelNameRequest) GetBotId() string {
+	if x != nil {
+		return x.BotId
 	}
 	return ""
 }
@@ -2038,14 +2212,23 @@ const file_raftogram_v1_apps_proto_rawDesc = "" +
 	"\x06bot_id\x18\x01 \x01(\tR\x05botId\x12\x1f\n" +
 	"\vis_messages\x18\x02 \x01(\bR\n" +
 	"isMessages\x12*\n" +
-	"\x11client_message_id\x18\x03 \x01(\tR\x0fclientMessageId\"\x9f\x01\n" +
+	"\x11client_message_id\x18\x03 \x01(\tR\x0fclientMessageId\"\xd8\x02\n" +
 	"\x04View\x12\x17\n" +
 	"\aview_id\x18\x01 \x01(\tR\x06viewId\x12\x15\n" +
 	"\x06bot_id\x18\x02 \x01(\tR\x05botId\x12\x18\n" +
 	"\acontent\x18\x03 \x01(\tR\acontent\x12\x12\n" +
 	"\x04hash\x18\x04 \x01(\tR\x04hash\x12\x16\n" +
 	"\x06errors\x18\x05 \x01(\tR\x06errors\x12!\n" +
-	"\fis_submitted\x18\x06 \x01(\bR\visSubmitted\"\xe7\x02\n" +
+	"\fis_submitted\x18\x06 \x01(\bR\visSubmitted\x12)\n" +
+	"\x10private_metadata\x18\a \x01(\tR\x0fprivateMetadata\x12\x1f\n" +
+	"\vcallback_id\x18\b \x01(\tR\n" +
+	"callbackId\x12\x1f\n" +
+	"\vexternal_id\x18\t \x01(\tR\n" +
+	"externalId\x12 \n" +
+	"\froot_view_id\x18\n" +
+	" \x01(\tR\n" +
+	"rootViewId\x12(\n" +
+	"\x10previous_view_id\x18\v \x01(\tR\x0epreviousViewId\"\xb1\x03\n" +
 	"\x0eSetViewRequest\x12D\n" +
 	"\toperation\x18\x01 \x01(\x0e2&.raftogram.v1.SetViewRequest.OperationR\toperation\x12;\n" +
 	"\atrigger\x18\x02 \x01(\v2!.raftogram.v1.InteractionResponseR\atrigger\x12\x17\n" +
@@ -2053,7 +2236,10 @@ const file_raftogram_v1_apps_proto_rawDesc = "" +
 	"\auser_id\x18\x04 \x01(\tR\x06userId\x12\x18\n" +
 	"\acontent\x18\x05 \x01(\tR\acontent\x12\x12\n" +
 	"\x04hash\x18\x06 \x01(\tR\x04hash\x12\x16\n" +
-	"\x06errors\x18\a \x01(\tR\x06errors\"Z\n" +
+	"\x06errors\x18\a \x01(\tR\x06errors\x12)\n" +
+	"\x10keeps_submission\x18\b \x01(\bR\x0fkeepsSubmission\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\t \x01(\tR\trequestId\"Z\n" +
 	"\tOperation\x12\b\n" +
 	"\x04OPEN\x10\x00\x12\b\n" +
 	"\x04PUSH\x10\x01\x12\n" +
@@ -2065,36 +2251,41 @@ const file_raftogram_v1_apps_proto_rawDesc = "" +
 	"\n" +
 	"\x06REJECT\x10\x06\"9\n" +
 	"\x0fSetViewResponse\x12&\n" +
-	"\x04view\x18\x01 \x01(\v2\x12.raftogram.v1.ViewR\x04view\"\xa3\x01\n" +
+	"\x04view\x18\x01 \x01(\v2\x12.raftogram.v1.ViewR\x04view\"\xdd\x01\n" +
 	"\x0fGetViewsRequest\x12;\n" +
 	"\atrigger\x18\x01 \x01(\v2!.raftogram.v1.InteractionResponseR\atrigger\x12\x15\n" +
 	"\x06bot_id\x18\x02 \x01(\tR\x05botId\x12#\n" +
 	"\rafter_version\x18\x03 \x01(\x04R\fafterVersion\x12\x17\n" +
-	"\await_ms\x18\x04 \x01(\rR\x06waitMs\"V\n" +
+	"\await_ms\x18\x04 \x01(\rR\x06waitMs\x12\x17\n" +
+	"\aview_id\x18\x05 \x01(\tR\x06viewId\x12\x1f\n" +
+	"\vexternal_id\x18\x06 \x01(\tR\n" +
+	"externalId\"V\n" +
 	"\x10GetViewsResponse\x12(\n" +
 	"\x05views\x18\x01 \x03(\v2\x12.raftogram.v1.ViewR\x05views\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\x04R\aversion\"\xa7\x02\n" +
+	"\aversion\x18\x02 \x01(\x04R\aversion\"\xb1\x02\n" +
 	"\x0eUseViewRequest\x12\x17\n" +
 	"\aview_id\x18\x01 \x01(\tR\x06viewId\x12D\n" +
 	"\toperation\x18\x02 \x01(\x0e2&.raftogram.v1.UseViewRequest.OperationR\toperation\x12\x19\n" +
 	"\bblock_id\x18\x03 \x01(\tR\ablockId\x12\x1b\n" +
 	"\taction_id\x18\x04 \x01(\tR\bactionId\x12\x16\n" +
 	"\x06values\x18\x05 \x01(\tR\x06values\x12*\n" +
-	"\x11client_message_id\x18\x06 \x01(\tR\x0fclientMessageId\":\n" +
+	"\x11client_message_id\x18\x06 \x01(\tR\x0fclientMessageId\"D\n" +
 	"\tOperation\x12\v\n" +
 	"\aELEMENT\x10\x00\x12\n" +
 	"\n" +
 	"\x06SUBMIT\x10\x01\x12\t\n" +
 	"\x05CLOSE\x10\x02\x12\t\n" +
-	"\x05CLEAR\x10\x03\"S\n" +
+	"\x05CLEAR\x10\x03\x12\b\n" +
+	"\x04KEEP\x10\x04\"S\n" +
 	"\x16ReadInteractionRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x1a\n" +
-	"\bsequence\x18\x02 \x01(\x04R\bsequence\"\x90\x01\n" +
+	"\bsequence\x18\x02 \x01(\x04R\bsequence\"\xb6\x01\n" +
 	"\x17ReadInteractionResponse\x12&\n" +
 	"\x04view\x18\x01 \x01(\v2\x12.raftogram.v1.ViewR\x04view\x12\x16\n" +
 	"\x06values\x18\x02 \x01(\tR\x06values\x125\n" +
-	"\amessage\x18\x03 \x01(\v2\x1b.raftogram.v1.StoredMessageR\amessage\"d\n" +
+	"\amessage\x18\x03 \x01(\v2\x1b.raftogram.v1.StoredMessageR\amessage\x12$\n" +
+	"\x0ethread_unix_ms\x18\x04 \x01(\x03R\fthreadUnixMs\"d\n" +
 	"\x13AppendStreamRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x1a\n" +
@@ -2125,12 +2316,26 @@ const file_raftogram_v1_apps_proto_rawDesc = "" +
 	"\x1aGetAssistantThreadsRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\"\x1d\n" +
-	"\x1bGetAssistantThreadsResponse\",\n" +
+	"\x1bGetAssistantThreadsResponse\"\x86\x01\n" +
 	"\x16FindChannelNameRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"\x19\n" +
-	"\x17FindChannelNameResponse\",\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\x02 \x01(\tR\tchannelId\x12\x1a\n" +
+	"\bsequence\x18\x03 \x01(\x04R\bsequence\x12\x1d\n" +
+	"\n" +
+	"listed_ids\x18\x04 \x03(\tR\tlistedIds\"\xd4\x01\n" +
+	"\x17FindChannelNameResponse\x12/\n" +
+	"\achannel\x18\x01 \x01(\v2\x15.raftogram.v1.ChannelR\achannel\x12\x17\n" +
+	"\asend_to\x18\x02 \x01(\tR\x06sendTo\x12#\n" +
+	"\rneeds_binding\x18\x03 \x01(\bR\fneedsBinding\x12\x1b\n" +
+	"\tts_offset\x18\x04 \x01(\rR\btsOffset\x12\x17\n" +
+	"\aunix_ms\x18\x05 \x01(\x03R\x06unixMs\x12\x14\n" +
+	"\x05names\x18\x06 \x03(\tR\x05names\"b\n" +
 	"\x16BindChannelNameRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"\x19\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\x02 \x01(\tR\tchannelId\x12\x15\n" +
+	"\x06bot_id\x18\x03 \x01(\tR\x05botId\"\x19\n" +
 	"\x17BindChannelNameResponse2\xff\v\n" +
 	"\x04Apps\x12[\n" +
 	"\x0eSetAppFeatures\x12#.raftogram.v1.SetAppFeaturesRequest\x1a$.raftogram.v1.SetAppFeaturesResponse\x12N\n" +
@@ -2208,6 +2413,7 @@ var file_raftogram_v1_apps_proto_goTypes = []any{
 	(*BindChannelNameResponse)(nil),      // 36: raftogram.v1.BindChannelNameResponse
 	(*InteractionResponse)(nil),          // 37: raftogram.v1.InteractionResponse
 	(*StoredMessage)(nil),                // 38: raftogram.v1.StoredMessage
+	(*Channel)(nil),                      // 39: raftogram.v1.Channel
 }
 var file_raftogram_v1_apps_proto_depIdxs = []int32{
 	2,  // 0: raftogram.v1.AppFeatures.shortcuts:type_name -> raftogram.v1.Shortcut
@@ -2223,45 +2429,46 @@ var file_raftogram_v1_apps_proto_depIdxs = []int32{
 	1,  // 10: raftogram.v1.UseViewRequest.operation:type_name -> raftogram.v1.UseViewRequest.Operation
 	12, // 11: raftogram.v1.ReadInteractionResponse.view:type_name -> raftogram.v1.View
 	38, // 12: raftogram.v1.ReadInteractionResponse.message:type_name -> raftogram.v1.StoredMessage
-	4,  // 13: raftogram.v1.Apps.SetAppFeatures:input_type -> raftogram.v1.SetAppFeaturesRequest
-	6,  // 14: raftogram.v1.Apps.ListApps:input_type -> raftogram.v1.ListAppsRequest
-	9,  // 15: raftogram.v1.Apps.UseElement:input_type -> raftogram.v1.UseElementRequest
-	10, // 16: raftogram.v1.Apps.RunShortcut:input_type -> raftogram.v1.RunShortcutRequest
-	11, // 17: raftogram.v1.Apps.OpenHome:input_type -> raftogram.v1.OpenHomeRequest
-	13, // 18: raftogram.v1.Apps.SetView:input_type -> raftogram.v1.SetViewRequest
-	15, // 19: raftogram.v1.Apps.GetViews:input_type -> raftogram.v1.GetViewsRequest
-	17, // 20: raftogram.v1.Apps.UseView:input_type -> raftogram.v1.UseViewRequest
-	18, // 21: raftogram.v1.Apps.ReadInteraction:input_type -> raftogram.v1.ReadInteractionRequest
-	20, // 22: raftogram.v1.Apps.AppendStream:input_type -> raftogram.v1.AppendStreamRequest
-	22, // 23: raftogram.v1.Apps.StopStream:input_type -> raftogram.v1.StopStreamRequest
-	24, // 24: raftogram.v1.Apps.ReadStreams:input_type -> raftogram.v1.ReadStreamsRequest
-	27, // 25: raftogram.v1.Apps.StartAssistantThread:input_type -> raftogram.v1.StartAssistantThreadRequest
-	29, // 26: raftogram.v1.Apps.SetAssistantThread:input_type -> raftogram.v1.SetAssistantThreadRequest
-	31, // 27: raftogram.v1.Apps.GetAssistantThreads:input_type -> raftogram.v1.GetAssistantThreadsRequest
-	33, // 28: raftogram.v1.Apps.FindChannelName:input_type -> raftogram.v1.FindChannelNameRequest
-	35, // 29: raftogram.v1.Apps.BindChannelName:input_type -> raftogram.v1.BindChannelNameRequest
-	5,  // 30: raftogram.v1.Apps.SetAppFeatures:output_type -> raftogram.v1.SetAppFeaturesResponse
-	8,  // 31: raftogram.v1.Apps.ListApps:output_type -> raftogram.v1.ListAppsResponse
-	37, // 32: raftogram.v1.Apps.UseElement:output_type -> raftogram.v1.InteractionResponse
-	37, // 33: raftogram.v1.Apps.RunShortcut:output_type -> raftogram.v1.InteractionResponse
-	37, // 34: raftogram.v1.Apps.OpenHome:output_type -> raftogram.v1.InteractionResponse
-	14, // 35: raftogram.v1.Apps.SetView:output_type -> raftogram.v1.SetViewResponse
-	16, // 36: raftogram.v1.Apps.GetViews:output_type -> raftogram.v1.GetViewsResponse
-	37, // 37: raftogram.v1.Apps.UseView:output_type -> raftogram.v1.InteractionResponse
-	19, // 38: raftogram.v1.Apps.ReadInteraction:output_type -> raftogram.v1.ReadInteractionResponse
-	21, // 39: raftogram.v1.Apps.AppendStream:output_type -> raftogram.v1.AppendStreamResponse
-	23, // 40: raftogram.v1.Apps.StopStream:output_type -> raftogram.v1.StopStreamResponse
-	25, // 41: raftogram.v1.Apps.ReadStreams:output_type -> raftogram.v1.ReadStreamsResponse
-	28, // 42: raftogram.v1.Apps.StartAssistantThread:output_type -> raftogram.v1.StartAssistantThreadResponse
-	30, // 43: raftogram.v1.Apps.SetAssistantThread:output_type -> raftogram.v1.SetAssistantThreadResponse
-	32, // 44: raftogram.v1.Apps.GetAssistantThreads:output_type -> raftogram.v1.GetAssistantThreadsResponse
-	34, // 45: raftogram.v1.Apps.FindChannelName:output_type -> raftogram.v1.FindChannelNameResponse
-	36, // 46: raftogram.v1.Apps.BindChannelName:output_type -> raftogram.v1.BindChannelNameResponse
-	30, // [30:47] is the sub-list for method output_type
-	13, // [13:30] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	39, // 13: raftogram.v1.FindChannelNameResponse.channel:type_name -> raftogram.v1.Channel
+	4,  // 14: raftogram.v1.Apps.SetAppFeatures:input_type -> raftogram.v1.SetAppFeaturesRequest
+	6,  // 15: raftogram.v1.Apps.ListApps:input_type -> raftogram.v1.ListAppsRequest
+	9,  // 16: raftogram.v1.Apps.UseElement:input_type -> raftogram.v1.UseElementRequest
+	10, // 17: raftogram.v1.Apps.RunShortcut:input_type -> raftogram.v1.RunShortcutRequest
+	11, // 18: raftogram.v1.Apps.OpenHome:input_type -> raftogram.v1.OpenHomeRequest
+	13, // 19: raftogram.v1.Apps.SetView:input_type -> raftogram.v1.SetViewRequest
+	15, // 20: raftogram.v1.Apps.GetViews:input_type -> raftogram.v1.GetViewsRequest
+	17, // 21: raftogram.v1.Apps.UseView:input_type -> raftogram.v1.UseViewRequest
+	18, // 22: raftogram.v1.Apps.ReadInteraction:input_type -> raftogram.v1.ReadInteractionRequest
+	20, // 23: raftogram.v1.Apps.AppendStream:input_type -> raftogram.v1.AppendStreamRequest
+	22, // 24: raftogram.v1.Apps.StopStream:input_type -> raftogram.v1.StopStreamRequest
+	24, // 25: raftogram.v1.Apps.ReadStreams:input_type -> raftogram.v1.ReadStreamsRequest
+	27, // 26: raftogram.v1.Apps.StartAssistantThread:input_type -> raftogram.v1.StartAssistantThreadRequest
+	29, // 27: raftogram.v1.Apps.SetAssistantThread:input_type -> raftogram.v1.SetAssistantThreadRequest
+	31, // 28: raftogram.v1.Apps.GetAssistantThreads:input_type -> raftogram.v1.GetAssistantThreadsRequest
+	33, // 29: raftogram.v1.Apps.FindChannelName:input_type -> raftogram.v1.FindChannelNameRequest
+	35, // 30: raftogram.v1.Apps.BindChannelName:input_type -> raftogram.v1.BindChannelNameRequest
+	5,  // 31: raftogram.v1.Apps.SetAppFeatures:output_type -> raftogram.v1.SetAppFeaturesResponse
+	8,  // 32: raftogram.v1.Apps.ListApps:output_type -> raftogram.v1.ListAppsResponse
+	37, // 33: raftogram.v1.Apps.UseElement:output_type -> raftogram.v1.InteractionResponse
+	37, // 34: raftogram.v1.Apps.RunShortcut:output_type -> raftogram.v1.InteractionResponse
+	37, // 35: raftogram.v1.Apps.OpenHome:output_type -> raftogram.v1.InteractionResponse
+	14, // 36: raftogram.v1.Apps.SetView:output_type -> raftogram.v1.SetViewResponse
+	16, // 37: raftogram.v1.Apps.GetViews:output_type -> raftogram.v1.GetViewsResponse
+	37, // 38: raftogram.v1.Apps.UseView:output_type -> raftogram.v1.InteractionResponse
+	19, // 39: raftogram.v1.Apps.ReadInteraction:output_type -> raftogram.v1.ReadInteractionResponse
+	21, // 40: raftogram.v1.Apps.AppendStream:output_type -> raftogram.v1.AppendStreamResponse
+	23, // 41: raftogram.v1.Apps.StopStream:output_type -> raftogram.v1.StopStreamResponse
+	25, // 42: raftogram.v1.Apps.ReadStreams:output_type -> raftogram.v1.ReadStreamsResponse
+	28, // 43: raftogram.v1.Apps.StartAssistantThread:output_type -> raftogram.v1.StartAssistantThreadResponse
+	30, // 44: raftogram.v1.Apps.SetAssistantThread:output_type -> raftogram.v1.SetAssistantThreadResponse
+	32, // 45: raftogram.v1.Apps.GetAssistantThreads:output_type -> raftogram.v1.GetAssistantThreadsResponse
+	34, // 46: raftogram.v1.Apps.FindChannelName:output_type -> raftogram.v1.FindChannelNameResponse
+	36, // 47: raftogram.v1.Apps.BindChannelName:output_type -> raftogram.v1.BindChannelNameResponse
+	31, // [31:48] is the sub-list for method output_type
+	14, // [14:31] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_apps_proto_init() }

@@ -80,7 +80,7 @@ type AppsClient interface {
 	SetAssistantThread(ctx context.Context, in *SetAssistantThreadRequest, opts ...grpc.CallOption) (*SetAssistantThreadResponse, error)
 	// Returns what apps have set for some threads.
 	GetAssistantThreads(ctx context.Context, in *GetAssistantThreadsRequest, opts ...grpc.CallOption) (*GetAssistantThreadsResponse, error)
-	// Returns the channel that a name means for a bot.
+	// Returns the channel that a name means for the caller, and the names that channels have for them.
 	FindChannelName(ctx context.Context, in *FindChannelNameRequest, opts ...grpc.CallOption) (*FindChannelNameResponse, error)
 	// Fixes the channel that a name means for a bot. Only an admin can change that afterwards.
 	BindChannelName(ctx context.Context, in *BindChannelNameRequest, opts ...grpc.CallOption) (*BindChannelNameResponse, error)
@@ -303,7 +303,7 @@ type AppsServer interface {
 	SetAssistantThread(context.Context, *SetAssistantThreadRequest) (*SetAssistantThreadResponse, error)
 	// Returns what apps have set for some threads.
 	GetAssistantThreads(context.Context, *GetAssistantThreadsRequest) (*GetAssistantThreadsResponse, error)
-	// Returns the channel that a name means for a bot.
+	// Returns the channel that a name means for the caller, and the names that channels have for them.
 	FindChannelName(context.Context, *FindChannelNameRequest) (*FindChannelNameResponse, error)
 	// Fixes the channel that a name means for a bot. Only an admin can change that afterwards.
 	BindChannelName(context.Context, *BindChannelNameRequest) (*BindChannelNameResponse, error)

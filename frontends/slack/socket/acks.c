@@ -4,6 +4,7 @@
 #include "common/jsonrpc.h"
 #include "slack/respond.h"
 #include "slack/socket/socket_internal.h"
+#include "slack/views.h"
 #include "json/json_repair.h"
 
 #include <stdlib.h>
@@ -13,6 +14,7 @@ struct interaction {
     struct list link;
     struct slack_event_key key;
     uint64_t sent_ns;
+    unsigned traits; /* enum interaction_trait */
     struct ticket_response response;
 };
 
@@ -57,6 +59,7 @@ void acks_expect(struct socket *socket, const struct slack_batch *batch)
     if (interaction != NULL) {
         interaction->key = batch->events[0].key;
         interaction->sent_ns = net_now_ns(socket->session.loop);
+        interaction->traits = envelope_traits_of(&batch->events[0]);
         envelope_describe_interaction(batch, &interaction->response);
         list_push_back(&socket->interactions, &interaction->link);
         socket->interaction_count++;
@@ -101,7 +104,7 @@ static bool answer(struct socket *socket, const struct interaction *interaction,
                    size_t size_bytes)
 {
     json_t *arguments =
-        json_is_object(payload) ? json_incref(payload) : json_pack("{s:O}", "text", payload);
+        json_is_object(payload) ? json_incref(payload) : json_pack("{s:O*}", "text", payload);
     struct slack_call *call =
         arguments != NULL ? slack_open(socket->service, &socket->session, on_answered) : NULL;
     if (call == NULL) {
@@ -111,7 +114,9 @@ static bool answer(struct socket *socket, const struct interaction *interaction,
     socket->answer_count++;
     call->is_large = size_bytes >= ERRAND_MARKUP_BYTES_MIN;
     if (slack_set_arguments(call, arguments)) {
-        slack_respond(call, &interaction->response);
+        ((interaction->traits & TRAIT_ACK_SETS_VIEW) != 0
+             ? slack_respond_to_submission
+             : slack_respond)(call, &interaction->response);
     }
     return true;
 }
@@ -131,7 +136,11 @@ void acks_take(struct socket *socket, struct bytes text)
     }
     json_t *payload = json_object_get(ack, "payload");
     struct interaction *interaction = find(socket, &key);
-    const bool has_answer = slack_is_interaction(&key) && is_answer(payload);
+    const unsigned traits = interaction != NULL          ? interaction->traits
+                            : slack_is_interaction(&key) ? TRAIT_ACK_ANSWERS
+                                                         : 0u;
+    const bool has_answer = (traits & TRAIT_ACK_SETS_VIEW) != 0 ||
+                            ((traits & TRAIT_ACK_ANSWERS) != 0 && is_answer(payload));
     if (!has_answer || (interaction != NULL && answer(socket, interaction, payload, text.size))) {
         slack_stream_acknowledge(socket->stream, &key);
         forget(socket, interaction);

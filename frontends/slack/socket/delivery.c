@@ -87,6 +87,10 @@ static void advance(struct socket *socket)
     const struct slack_batch *batch = delivery->batch;
     while (!socket->is_closing && delivery->next < batch->count) {
         const struct slack_event *event = &batch->events[delivery->next];
+        if ((envelope_traits_of(event) & TRAIT_REFERENCE) != 0) {
+            references_describe(socket);
+            return;
+        }
         if (is_message(event) || needs_target(event)) {
             describe(socket);
             return;

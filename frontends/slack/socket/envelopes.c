@@ -3,6 +3,7 @@
 #include "slack/actions.h"
 #include "slack/objects.h"
 #include "slack/socket/socket_internal.h"
+#include "slack/views.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -142,8 +143,10 @@ static bool is_on_private_answer(const struct slack_event *event)
 void envelope_describe_interaction(const struct slack_batch *batch, struct ticket_response *out)
 {
     const struct slack_event *event = &batch->events[0];
-    *out = (struct ticket_response){.direct_sequence = event->entry->sequence,
-                                    .sequence = event->entry->interaction->sequence};
+    /* A shortcut's message is not the bot's to replace. */
+    *out = (struct ticket_response){
+        .direct_sequence = event->entry->sequence,
+        .sequence = event->type == SLACK_EVENT_PRESS ? event->entry->interaction->sequence : 0};
     (void)snprintf(out->direct_channel_id, sizeof(out->direct_channel_id), "%s",
                    batch->channel->channel_id);
     (void)snprintf(out->channel_id, sizeof(out->channel_id), "%s",
@@ -154,22 +157,36 @@ void envelope_describe_interaction(const struct slack_batch *batch, struct ticke
     }
 }
 
-/* A repeat has the same URL and trigger_id. */
-static json_t *interaction_json(const struct socket *socket, const struct slack_batch *batch)
+/* A repeat has the same one. */
+json_t *envelope_url_json(const struct socket *socket, const struct slack_batch *batch,
+                          const char *channel_id)
 {
-    const struct slack_event *event = &batch->events[0];
     struct ticket ticket = {.purpose = TICKET_RESPONSE,
-                            .expires_ms =
-                                (uint64_t)event->entry->timestamp_unix_ms + TICKET_RESPONSE_MS};
+                            .expires_ms = (uint64_t)batch->events[0].entry->timestamp_unix_ms +
+                                          TICKET_RESPONSE_MS};
     struct buf url = {0};
     envelope_describe_interaction(batch, &ticket.response);
+    if (channel_id != NULL) {
+        (void)snprintf(ticket.response.channel_id, sizeof(ticket.response.channel_id), "%s",
+                       channel_id);
+    }
     slack_ticket_append_url(&socket->signer, &ticket, socket->base_url, &url);
-    const char *text = buf_text(&url);
-    json_t *json =
-        json_pack("{s:s, s:s++, s:b}", "response_url", buf_failed(&url) ? NULL : text, "trigger_id",
-                  slack_ts_of(0, event->entry).text, ".",
-                  event_id_of(socket, event).text + strlen("Ev"), "is_enterprise_install", false);
-    buf_finish(&url);
+    return slack_take_string(&url);
+}
+
+static json_t *interaction_json(const struct socket *socket, const struct slack_batch *batch,
+                                unsigned traits)
+{
+    json_t *json = json_pack("{s:b}", "is_enterprise_install", false);
+    if ((traits & TRAIT_URL) != 0) {
+        json = slack_merge(
+            json, json_pack("{s:o}", "response_url", envelope_url_json(socket, batch, NULL)));
+    }
+    if ((traits & TRAIT_TRIGGER) != 0) {
+        json = slack_merge(json, json_pack("{s:o}", "trigger_id",
+                                           slack_trigger_json(batch->channel->channel_id,
+                                                              batch->events[0].entry)));
+    }
     return json;
 }
 
@@ -193,12 +210,24 @@ static json_t *command_json(const struct socket *socket, const struct slack_batc
                             json_t *message)
 {
     const Raftogram__V1__StoredMessage *entry = batch->events[0].entry;
+    const uint64_t root = entry->interaction->thread_sequence;
+    const struct slack_ts thread_ts = slack_ts(batch->origin_ts_offset, batch->root_ms, root);
     return json_pack(
-        "{s:s, s:o, s:s, s:o, s:s, s:s, s:s+, s:o, s:s}", "team_id", SLACK_TEAM_ID, "team_domain",
-        domain_json(socket), "channel_id", slack_channel_id(batch->origin).text, "channel_name",
-        slack_name_json(origin_name(batch)), "user_id", slack_id('U', entry->author_id).text,
-        "user_name", entry->author_id, "command", "/", entry->interaction->command, "text",
-        slack_plain_json(entry->interaction->text), "is_enterprise_install", "false");
+        "{s:s, s:o, s:s, s:o, s:s, s:s, s:s+, s:o, s:s, s:s*}", "team_id", SLACK_TEAM_ID,
+        "team_domain", domain_json(socket), "channel_id", slack_channel_id(batch->origin).text,
+        "channel_name", slack_name_json(origin_name(batch)), "user_id",
+        slack_id('U', entry->author_id).text, "user_name", entry->author_id, "command", "/",
+        entry->interaction->command, "text", slack_plain_json(entry->interaction->text),
+        "is_enterprise_install", "false", "thread_ts", root != 0 ? thread_ts.text : NULL);
+}
+
+static json_t *actor_json(const struct socket *socket, const struct slack_batch *batch)
+{
+    const char *user_id = batch->events[0].entry->author_id;
+    return json_pack("{s:{s:s, s:s, s:s, s:s}, s:{s:s, s:o}, s:n}", "user", "id",
+                     slack_id('U', user_id).text, "username", user_id, "name", user_id, "team_id",
+                     SLACK_TEAM_ID, "team", "id", SLACK_TEAM_ID, "domain", domain_json(socket),
+                     "enterprise");
 }
 
 /* `message` is NULL if the bot may not read it. Slack leaves a private answer out too. */
@@ -237,6 +266,42 @@ static json_t *press_json(const struct socket *socket, const struct slack_batch 
                      action);
 }
 
+/* ---- shortcuts and views ---- */
+
+static json_t *shortcut_json(const struct socket *socket, const struct slack_batch *batch,
+                             json_t *message)
+{
+    const Raftogram__V1__StoredMessage *entry = batch->events[0].entry;
+    json_t *json = json_pack(
+        "{s:s, s:s, s:s}", "type", message != NULL ? "message_action" : "shortcut", "callback_id",
+        entry->interaction->action_id, "action_ts", slack_ts_of(batch->ts_offset, entry).text);
+    if (message != NULL) {
+        json = slack_merge(json, json_pack("{s:{s:s, s:o}, s:O, s:O}", "channel", "id",
+                                           slack_channel_id(batch->origin).text, "name",
+                                           slack_name_json(origin_name(batch)), "message_ts",
+                                           json_object_get(message, "ts"), "message", message));
+    }
+    return slack_merge(json, actor_json(socket, batch));
+}
+
+static json_t *view_json(const struct socket *socket, const struct slack_batch *batch,
+                         json_t *members)
+{
+    return slack_merge(actor_json(socket, batch), json_incref(members));
+}
+
+/* `home` is NULL for the messages. */
+static json_t *opening_json(const struct socket *socket, const struct slack_batch *batch,
+                            json_t *home)
+{
+    const Raftogram__V1__StoredMessage *entry = batch->events[0].entry;
+    return json_pack("{s:s, s:s, s:s, s:s, s:O*, s:s}", "type", "app_home_opened", "user",
+                     slack_id('U', entry->author_id).text, "channel",
+                     slack_channel_id(batch->channel).text, "tab",
+                     home != NULL ? "home" : "messages", "view", json_object_get(home, "view"),
+                     "event_ts", slack_ts_of(batch->ts_offset, entry).text);
+}
+
 /* ---- envelopes ---- */
 
 struct interaction_row {
@@ -244,12 +309,21 @@ struct interaction_row {
     const char *envelope; /* NULL: the payload is an event of the Events API */
     json_t *(*payload)(const struct socket *socket, const struct slack_batch *batch,
                        json_t *message);
+    unsigned traits; /* enum interaction_trait */
 };
 
 static const struct interaction_row interaction_rows[] = {
-    {"command", "slash_commands", command_json},
-    {"press", "interactive", press_json},
-    {"element", "interactive", press_json},
+    {"command", "slash_commands", command_json, TRAIT_TRIGGER | TRAIT_URL | TRAIT_ACK_ANSWERS},
+    {"press", "interactive", press_json, TRAIT_TRIGGER | TRAIT_URL | TRAIT_ACK_ANSWERS},
+    {"element", "interactive", press_json, TRAIT_TRIGGER | TRAIT_URL | TRAIT_ACK_ANSWERS},
+    {"shortcut", "interactive", shortcut_json, TRAIT_TRIGGER},
+    {"message_shortcut", "interactive", shortcut_json, TRAIT_TRIGGER | TRAIT_URL | TRAIT_REFERENCE},
+    {"view_element", "interactive", view_json, TRAIT_TRIGGER | TRAIT_REFERENCE},
+    {"view_submission", "interactive", view_json,
+     TRAIT_TRIGGER | TRAIT_REFERENCE | TRAIT_ACK_SETS_VIEW},
+    {"view_closed", "interactive", view_json, TRAIT_REFERENCE},
+    {"home_opened", NULL, opening_json, TRAIT_REFERENCE},
+    {"messages_opened", NULL, opening_json, 0},
 };
 
 /* NULL: the event is no interaction. */
@@ -271,6 +345,12 @@ static const struct interaction_row *find_row(const struct slack_event *event)
     return NULL;
 }
 
+unsigned envelope_traits_of(const struct slack_event *event)
+{
+    const struct interaction_row *row = find_row(event);
+    return row != NULL ? row->traits : 0;
+}
+
 json_t *envelope_of_event(struct socket *socket, const struct slack_batch *batch,
                           const struct slack_event *event, json_t *message, json_t *previous)
 {
@@ -279,8 +359,8 @@ json_t *envelope_of_event(struct socket *socket, const struct slack_batch *batch
     const struct interaction_row *row = find_row(event);
     if (row != NULL && row->envelope != NULL) {
         type = row->envelope;
-        payload =
-            slack_merge(interaction_json(socket, batch), row->payload(socket, batch, message));
+        payload = slack_merge(interaction_json(socket, batch, row->traits),
+                              row->payload(socket, batch, message));
     } else if (row != NULL) {
         payload = callback_json(socket, event, row->payload(socket, batch, message));
     } else {
@@ -291,7 +371,8 @@ json_t *envelope_of_event(struct socket *socket, const struct slack_batch *batch
                                              event_id_of(socket, event).text));
     return json_pack("{s:s, s:s, s:o, s:b, s:I, s:s}", "envelope_id",
                      envelope_id_of(socket, &event->key).text, "type", type, "payload", payload,
-                     "accepts_response_payload", row != NULL && row->envelope != NULL,
+                     "accepts_response_payload",
+                     (envelope_traits_of(event) & (TRAIT_ACK_ANSWERS | TRAIT_ACK_SETS_VIEW)) != 0,
                      "retry_attempt", (json_int_t)event->attempt, "retry_reason",
                      event->attempt > 0 ? "timeout" : "");
 }

@@ -1,12 +1,13 @@
 /* One socket, as a protocol of node/net. Everything runs on its loop. It holds at most one batch of
  * events, and asks for the next when the client has taken that one.
  *
- * Reading order: socket.c (life and frames), delivery.c, envelopes.c (Slack's JSON), acks.c,
- * output.c. */
+ * Reading order: socket.c (life and frames), delivery.c, references.c, envelopes.c (Slack's JSON),
+ * acks.c, output.c. */
 #ifndef RAFTOGRAM_SLACK_SOCKET_INTERNAL_H
 #define RAFTOGRAM_SLACK_SOCKET_INTERNAL_H
 
 #include "base/clock.h"
+#include "common/errand.h"
 #include "slack/messages.h"
 #include "slack/socket/socket.h"
 #include "ws/engine.h"
@@ -25,6 +26,8 @@ struct delivery {
     json_t *later; /* of a change: the message after it */
     struct slack_messages messages;
     struct exchange exchange;
+    struct errand errand; /* these two: for references.c */
+    struct slack_ts thread_ts;
     bool is_asked;
 };
 
@@ -75,6 +78,24 @@ json_t *envelope_of_event(struct socket *socket, const struct slack_batch *batch
                           const struct slack_event *event, json_t *message, json_t *previous);
 bool envelope_read_id(const char *id, struct slack_event_key *out);
 void envelope_describe_interaction(const struct slack_batch *batch, struct ticket_response *out);
+/* Returns an interaction's response_url, for this channel or with NULL for its own. Any thread. */
+json_t *envelope_url_json(const struct socket *socket, const struct slack_batch *batch,
+                          const char *channel_id);
+
+enum interaction_trait {
+    TRAIT_TRIGGER = 1 << 0,
+    TRAIT_URL = 1 << 1,
+    TRAIT_REFERENCE = 1 << 2,   /* references.c makes its `message` */
+    TRAIT_ACK_ANSWERS = 1 << 3, /* the acknowledgement's payload is a message */
+    TRAIT_ACK_SETS_VIEW = 1 << 4,
+};
+/* Returns a set of them. */
+unsigned envelope_traits_of(const struct slack_event *event);
+
+/* ---- references.c ---- */
+
+/* A chain on the delivery's exchange, which leaves one object in messages.list. */
+void references_describe(struct socket *socket);
 
 /* ---- acks.c ---- */
 

@@ -49,6 +49,7 @@ struct candidate {
     struct buf removed;       /* its slack_removed_reaction_record */
     struct bytes text;        /* of either kind of reaction */
     struct message_interaction interaction;
+    uint64_t thread_sequence;
 };
 
 void slack_batch_destroy(struct slack_batch *batch)
@@ -98,6 +99,7 @@ static int find_interaction(const struct reading *reading, struct candidate *can
         return ERR_NOT_FOUND;
     }
     candidate->interaction = extras.interaction;
+    candidate->thread_sequence = extras.thread_sequence;
     candidate->type = extras.interaction.sequence == 0 ? SLACK_EVENT_COMMAND : SLACK_EVENT_PRESS;
     if (interaction_type_of(extras.interaction.type) > INTERACTION_ELEMENT) {
         candidate->type = SLACK_EVENT_TYPED;
@@ -254,9 +256,24 @@ static int find_pressed(struct reading *reading, struct candidate *candidate, ui
                : 0;
 }
 
+static int find_root_time(struct reading *reading, uint64_t sequence)
+{
+    struct draft *draft = reading->draft;
+    struct message *root = NULL;
+    const int rc = draft->origin.info.number != 0
+                       ? read_entry(bot_chat(reading->bot), &draft->origin.info, sequence, &root)
+                       : ERR_NOT_FOUND;
+    draft->batch.root_ms = root != NULL ? root->timestamp_ms : 0;
+    message_unref(root);
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
 static int locate_interaction(struct reading *reading, struct candidate *candidate)
 {
     const int rc = find_origin(reading, bytes_of_text(candidate->interaction.channel_id));
+    if (rc == 0 && candidate->type == SLACK_EVENT_COMMAND) {
+        return find_root_time(reading, candidate->thread_sequence);
+    }
     return rc == 0 && candidate->type == SLACK_EVENT_PRESS
                ? find_pressed(reading, candidate, candidate->interaction.sequence)
                : rc;

@@ -61,6 +61,7 @@ struct slack_batch {
     bool is_origin_readable;
     int64_t pressed_ms; /* the time of the message with the button; 0: it is gone */
     uint32_t pressed_ts_offset;
+    int64_t root_ms; /* the time of the root of a command's thread; 0: none, or it is gone */
     /* Those that the press's `target` has now. */
     struct Raftogram__V1__Button *const *buttons;
     size_t button_count;

@@ -1,6 +1,7 @@
 /* Reads triggers, ledgers and views. */
 #include "base/errors.h"
 #include "chat/messages/content.h"
+#include "chat/messages/records.h"
 #include "chat/records/record_queries.h"
 #include "services/views/views_internal.h"
 

@@ -122,10 +122,10 @@ test('only a token in the header or the form logs a caller in', async () => {
 
 test('an unknown method is logged once, and no token ever', async () => {
   const counted = await metric('slack_unknown_methods_total');
-  for (const method of ['views.open', 'views.open', `xoxb-${token}`, 'rtm.connect']) assert.equal(await errorOf(method), 'unknown_method');
+  for (const method of ['dialog.open', 'dialog.open', `xoxb-${token}`, 'rtm.connect']) assert.equal(await errorOf(method), 'unknown_method');
   const logged = () => node.process.events('slack_unknown_method').map(({ method }) => method);
   await until('the last line', () => logged().includes('rtm.connect'));
-  assert.deepEqual(logged(), ['views.open', 'rtm.connect']);
+  assert.deepEqual(logged(), ['dialog.open', 'rtm.connect']);
   assert.ok(!node.process.stderr.includes(token));
   assert.equal(await metric('slack_unknown_methods_total'), counted + 4);
 });

@@ -301,6 +301,11 @@ class View(_message.Message):
     HASH_FIELD_NUMBER: _builtins.int
     ERRORS_FIELD_NUMBER: _builtins.int
     IS_SUBMITTED_FIELD_NUMBER: _builtins.int
+    PRIVATE_METADATA_FIELD_NUMBER: _builtins.int
+    CALLBACK_ID_FIELD_NUMBER: _builtins.int
+    EXTERNAL_ID_FIELD_NUMBER: _builtins.int
+    ROOT_VIEW_ID_FIELD_NUMBER: _builtins.int
+    PREVIOUS_VIEW_ID_FIELD_NUMBER: _builtins.int
     view_id: _builtins.str
     bot_id: _builtins.str
     content: _builtins.str
@@ -311,6 +316,13 @@ class View(_message.Message):
     """JSON: {BLOCK_ID: TEXT}, the app's objections to the latest submission; may be empty"""
     is_submitted: _builtins.bool
     """the app has not yet responded to the latest submission"""
+    private_metadata: _builtins.str
+    """The person never gets this and the following fields."""
+    callback_id: _builtins.str
+    external_id: _builtins.str
+    root_view_id: _builtins.str
+    previous_view_id: _builtins.str
+    """the modal below it; may be empty"""
     def __init__(
         self,
         *,
@@ -320,10 +332,15 @@ class View(_message.Message):
         hash: _builtins.str = ...,
         errors: _builtins.str = ...,
         is_submitted: _builtins.bool = ...,
+        private_metadata: _builtins.str = ...,
+        callback_id: _builtins.str = ...,
+        external_id: _builtins.str = ...,
+        root_view_id: _builtins.str = ...,
+        previous_view_id: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["bot_id", b"bot_id", "content", b"content", "errors", b"errors", "hash", b"hash", "is_submitted", b"is_submitted", "view_id", b"view_id"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["bot_id", b"bot_id", "callback_id", b"callback_id", "content", b"content", "errors", b"errors", "external_id", b"external_id", "hash", b"hash", "is_submitted", b"is_submitted", "previous_view_id", b"previous_view_id", "private_metadata", b"private_metadata", "root_view_id", b"root_view_id", "view_id", b"view_id"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -367,14 +384,23 @@ class SetViewRequest(_message.Message):
     CONTENT_FIELD_NUMBER: _builtins.int
     HASH_FIELD_NUMBER: _builtins.int
     ERRORS_FIELD_NUMBER: _builtins.int
+    KEEPS_SUBMISSION_FIELD_NUMBER: _builtins.int
+    REQUEST_ID_FIELD_NUMBER: _builtins.int
     operation: Global___SetViewRequest.Operation.ValueType
     view_id: _builtins.str
+    """of UPDATE, CLOSE, CLEAR and REJECT, without a trigger"""
     user_id: _builtins.str
     """of PUBLISH"""
     content: _builtins.str
+    """JSON: Slack's view, which may have `private_metadata`, `callback_id` and `external_id`"""
     hash: _builtins.str
     """not empty: the view must still have it"""
     errors: _builtins.str
+    """JSON: {BLOCK_ID: TEXT}"""
+    keeps_submission: _builtins.bool
+    """of PUSH: it is not the response to the submission that is its trigger"""
+    request_id: _builtins.str
+    """non-empty: a repeat has no effect while the view is unchanged"""
     @_builtins.property
     def trigger(self) -> _messaging_pb2.InteractionResponse:
         """the interaction that it responds to"""
@@ -389,10 +415,12 @@ class SetViewRequest(_message.Message):
         content: _builtins.str = ...,
         hash: _builtins.str = ...,
         errors: _builtins.str = ...,
+        keeps_submission: _builtins.bool = ...,
+        request_id: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["trigger", b"trigger"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["content", b"content", "errors", b"errors", "hash", b"hash", "operation", b"operation", "trigger", b"trigger", "user_id", b"user_id", "view_id", b"view_id"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["content", b"content", "errors", b"errors", "hash", b"hash", "keeps_submission", b"keeps_submission", "operation", b"operation", "request_id", b"request_id", "trigger", b"trigger", "user_id", b"user_id", "view_id", b"view_id"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -426,11 +454,16 @@ class GetViewsRequest(_message.Message):
     BOT_ID_FIELD_NUMBER: _builtins.int
     AFTER_VERSION_FIELD_NUMBER: _builtins.int
     WAIT_MS_FIELD_NUMBER: _builtins.int
+    VIEW_ID_FIELD_NUMBER: _builtins.int
+    EXTERNAL_ID_FIELD_NUMBER: _builtins.int
     bot_id: _builtins.str
     """without a trigger: for its Home"""
     after_version: _builtins.int
     wait_ms: _builtins.int
     """how long to wait for another version than after_version; at most 25,000"""
+    view_id: _builtins.str
+    """An app reads one of its views by either id. wait_ms then waits for as long as the view is_submitted."""
+    external_id: _builtins.str
     @_builtins.property
     def trigger(self) -> _messaging_pb2.InteractionResponse:
         """for its modals"""
@@ -442,10 +475,12 @@ class GetViewsRequest(_message.Message):
         bot_id: _builtins.str = ...,
         after_version: _builtins.int = ...,
         wait_ms: _builtins.int = ...,
+        view_id: _builtins.str = ...,
+        external_id: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["trigger", b"trigger"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_version", b"after_version", "bot_id", b"bot_id", "trigger", b"trigger", "wait_ms", b"wait_ms"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_version", b"after_version", "bot_id", b"bot_id", "external_id", b"external_id", "trigger", b"trigger", "view_id", b"view_id", "wait_ms", b"wait_ms"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -493,6 +528,8 @@ class UseViewRequest(_message.Message):
         """the modal on top"""
         CLEAR: UseViewRequest._Operation.ValueType  # 3
         """all modals of the stack"""
+        KEEP: UseViewRequest._Operation.ValueType  # 4
+        """they are still shown; without any use they close after 55 minutes"""
 
     class Operation(_Operation, metaclass=_OperationEnumTypeWrapper): ...
     ELEMENT: UseViewRequest.Operation.ValueType  # 0
@@ -501,6 +538,8 @@ class UseViewRequest(_message.Message):
     """the modal on top"""
     CLEAR: UseViewRequest.Operation.ValueType  # 3
     """all modals of the stack"""
+    KEEP: UseViewRequest.Operation.ValueType  # 4
+    """they are still shown; without any use they close after 55 minutes"""
 
     VIEW_ID_FIELD_NUMBER: _builtins.int
     OPERATION_FIELD_NUMBER: _builtins.int
@@ -564,21 +603,30 @@ class ReadInteractionResponse(_message.Message):
     VIEW_FIELD_NUMBER: _builtins.int
     VALUES_FIELD_NUMBER: _builtins.int
     MESSAGE_FIELD_NUMBER: _builtins.int
+    THREAD_UNIX_MS_FIELD_NUMBER: _builtins.int
     values: _builtins.str
+    """as in UseElement; ignore the block id "" """
+    thread_unix_ms: _builtins.int
+    """the time of that message's root, if it is a reply"""
     @_builtins.property
-    def view(self) -> Global___View: ...
+    def view(self) -> Global___View:
+        """as it was then; for an opening, the current Home, if there is one"""
+
     @_builtins.property
-    def message(self) -> _messaging_pb2.StoredMessage: ...
+    def message(self) -> _messaging_pb2.StoredMessage:
+        """with the content of its latest edit"""
+
     def __init__(
         self,
         *,
         view: Global___View | None = ...,
         values: _builtins.str = ...,
         message: _messaging_pb2.StoredMessage | None = ...,
+        thread_unix_ms: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["message", b"message", "view", b"view"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["message", b"message", "values", b"values", "view", b"view"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["message", b"message", "thread_unix_ms", b"thread_unix_ms", "values", b"values", "view", b"view"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -839,15 +887,30 @@ class FindChannelNameRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
     NAME_FIELD_NUMBER: _builtins.int
+    CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    SEQUENCE_FIELD_NUMBER: _builtins.int
+    LISTED_IDS_FIELD_NUMBER: _builtins.int
     name: _builtins.str
+    """without "#" """
+    channel_id: _builtins.str
+    """if the caller can see this channel, `name` is ignored"""
+    sequence: _builtins.int
+    """returns the time of this message in place of `channel`"""
+    @_builtins.property
+    def listed_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """at most 250 channels, whose names are wanted"""
+
     def __init__(
         self,
         *,
         name: _builtins.str = ...,
+        channel_id: _builtins.str = ...,
+        sequence: _builtins.int = ...,
+        listed_ids: _abc.Iterable[_builtins.str] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "listed_ids", b"listed_ids", "name", b"name", "sequence", b"sequence"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -857,12 +920,41 @@ Global___FindChannelNameRequest: _TypeAlias = FindChannelNameRequest  # noqa: Y0
 class FindChannelNameResponse(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
+    CHANNEL_FIELD_NUMBER: _builtins.int
+    SEND_TO_FIELD_NUMBER: _builtins.int
+    NEEDS_BINDING_FIELD_NUMBER: _builtins.int
+    TS_OFFSET_FIELD_NUMBER: _builtins.int
+    UNIX_MS_FIELD_NUMBER: _builtins.int
+    NAMES_FIELD_NUMBER: _builtins.int
+    send_to: _builtins.str
+    """The id that a send to `name` should have, also for a caller who may not read there. Empty: there is none."""
+    needs_binding: _builtins.bool
+    """the name keeps this channel only after a BindChannelName"""
+    ts_offset: _builtins.int
+    """what Slack's `ts` adds to the channel's sequences"""
+    unix_ms: _builtins.int
+    """of `sequence`; 0: the caller cannot read that message"""
+    @_builtins.property
+    def channel(self) -> _messaging_pb2.Channel:
+        """absent if the caller can see none"""
+
+    @_builtins.property
+    def names(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """one for each of listed_ids; empty if it has none for the caller"""
+
     def __init__(
         self,
+        *,
+        channel: _messaging_pb2.Channel | None = ...,
+        send_to: _builtins.str = ...,
+        needs_binding: _builtins.bool = ...,
+        ts_offset: _builtins.int = ...,
+        unix_ms: _builtins.int = ...,
+        names: _abc.Iterable[_builtins.str] | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel", "names", b"names", "needs_binding", b"needs_binding", "send_to", b"send_to", "ts_offset", b"ts_offset", "unix_ms", b"unix_ms"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -873,15 +965,24 @@ class BindChannelNameRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
     NAME_FIELD_NUMBER: _builtins.int
+    CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    BOT_ID_FIELD_NUMBER: _builtins.int
     name: _builtins.str
+    """without "#" """
+    channel_id: _builtins.str
+    """a private one must have the bot as a member; empty: an admin removes the binding"""
+    bot_id: _builtins.str
+    """needs `users`; empty: the calling bot, which has no effect until format 12 is in use"""
     def __init__(
         self,
         *,
         name: _builtins.str = ...,
+        channel_id: _builtins.str = ...,
+        bot_id: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["name", b"name"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["bot_id", b"bot_id", "channel_id", b"channel_id", "name", b"name"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

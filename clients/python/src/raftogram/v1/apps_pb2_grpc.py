@@ -219,7 +219,7 @@ class AppsServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def FindChannelName(self, request, context):
-        """Returns the channel that a name means for a bot.
+        """Returns the channel that a name means for the caller, and the names that channels have for them.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -71,7 +71,7 @@ class AppsStub:
     GetAssistantThreads: _grpc.UnaryUnaryMultiCallable[_apps_pb2.GetAssistantThreadsRequest, _apps_pb2.GetAssistantThreadsResponse]
     """Returns what apps have set for some threads."""
     FindChannelName: _grpc.UnaryUnaryMultiCallable[_apps_pb2.FindChannelNameRequest, _apps_pb2.FindChannelNameResponse]
-    """Returns the channel that a name means for a bot."""
+    """Returns the channel that a name means for the caller, and the names that channels have for them."""
     BindChannelName: _grpc.UnaryUnaryMultiCallable[_apps_pb2.BindChannelNameRequest, _apps_pb2.BindChannelNameResponse]
     """Fixes the channel that a name means for a bot. Only an admin can change that afterwards."""
 
@@ -115,7 +115,7 @@ class AppsAsyncStub(AppsStub):
     GetAssistantThreads: _aio.UnaryUnaryMultiCallable[_apps_pb2.GetAssistantThreadsRequest, _apps_pb2.GetAssistantThreadsResponse]  # type: ignore[assignment]
     """Returns what apps have set for some threads."""
     FindChannelName: _aio.UnaryUnaryMultiCallable[_apps_pb2.FindChannelNameRequest, _apps_pb2.FindChannelNameResponse]  # type: ignore[assignment]
-    """Returns the channel that a name means for a bot."""
+    """Returns the channel that a name means for the caller, and the names that channels have for them."""
     BindChannelName: _aio.UnaryUnaryMultiCallable[_apps_pb2.BindChannelNameRequest, _apps_pb2.BindChannelNameResponse]  # type: ignore[assignment]
     """Fixes the channel that a name means for a bot. Only an admin can change that afterwards."""
 
@@ -252,7 +252,7 @@ class AppsServicer(metaclass=_abc_1.ABCMeta):
         request: _apps_pb2.FindChannelNameRequest,
         context: _ServicerContext,
     ) -> _typing.Union[_apps_pb2.FindChannelNameResponse, _abc.Awaitable[_apps_pb2.FindChannelNameResponse]]:
-        """Returns the channel that a name means for a bot."""
+        """Returns the channel that a name means for the caller, and the names that channels have for them."""
 
     @_abc_1.abstractmethod
     def BindChannelName(
