@@ -162,7 +162,9 @@ int chat_apply(struct chat *chat, uint64_t index, uint64_t term, struct bytes da
     int rc = prepare_format(chat, command_format(data),
                             has_command ? (uint64_t)command.timestamp_ms : 0);
     if (rc == 0 && has_command) {
+        chat->applier.command = &command;
         rc = apply_command(chat, type, &command, &result);
+        chat->applier.command = NULL;
     }
     if (rc == 0 && result.outcome == COMMAND_OK) {
         apply_settle_changes(chat);

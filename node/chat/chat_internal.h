@@ -59,6 +59,7 @@ struct chat_read {
 /* The node thread's own. */
 struct applier {
     struct store_meta working;
+    const struct command *command; /* while it is being applied */
     struct touched_channel *touched;
     size_t touched_count;
     size_t touched_capacity;

@@ -25,6 +25,9 @@ static void end(struct socket *socket)
     json_decref(delivery->later);
     delivery->later = NULL;
     budget_release(socket->session.host->memory, &delivery->claim);
+    if (delivery->is_interaction_unsent && socket->stream != NULL) {
+        slack_stream_return(socket->stream, &delivery->batch->events[0].key);
+    }
     slack_batch_destroy(delivery->batch);
     delivery->batch = NULL;
     delivery_ask(socket);
@@ -38,6 +41,7 @@ static void send_next(struct socket *socket, json_t *message, json_t *previous)
     if (batch->origin != NULL) {
         acks_expect(socket, batch);
     }
+    socket->delivery.is_interaction_unsent = false;
     socket_send(socket, envelope_of_event(socket, batch, event, message, previous));
 }
 
@@ -147,6 +151,7 @@ void delivery_begin(struct socket *socket, struct slack_batch *batch)
     budget_charge(memory, &delivery->claim, client_owner(&socket->session), batch->bytes);
     delivery->batch = batch;
     delivery->next = 0;
+    delivery->is_interaction_unsent = slack_is_interaction(&batch->events[0].key);
     delivery->is_asked = false;
     advance(socket);
 }

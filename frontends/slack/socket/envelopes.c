@@ -76,6 +76,19 @@ static json_t *reaction_json(const struct slack_batch *batch, const struct slack
     return json;
 }
 
+static json_t *member_json(const struct slack_batch *batch, const struct slack_event *event)
+{
+    const struct slack_id inviter = slack_id('U', event->inviter_id);
+    return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s*, s:s}", "type",
+                     event->type == SLACK_EVENT_JOINED ? "member_joined_channel"
+                                                       : "member_left_channel",
+                     "user", slack_id('U', event->entry->author_id).text, "channel",
+                     slack_channel_id(batch->channel).text, "channel_type",
+                     batch->channel->is_private ? "G" : "C", "team", SLACK_TEAM_ID, "inviter",
+                     event->inviter_id[0] != '\0' ? inviter.text : NULL, "event_ts",
+                     slack_ts_of(0, event->entry).text);
+}
+
 /* The text of a deleted message is erased. */
 static json_t *deletion_json(const struct slack_batch *batch, const struct slack_event *event)
 {
@@ -107,6 +120,9 @@ static json_t *event_json(const struct slack_batch *batch, const struct slack_ev
 {
     if (event->type == SLACK_EVENT_REACTION || event->type == SLACK_EVENT_REMOVED_REACTION) {
         return reaction_json(batch, event);
+    }
+    if (event->type == SLACK_EVENT_JOINED || event->type == SLACK_EVENT_LEFT) {
+        return member_json(batch, event);
     }
     const bool is_mention = event->type == SLACK_EVENT_MENTION;
     const struct slack_ts ts = slack_ts_of(batch->ts_offset, event->entry);

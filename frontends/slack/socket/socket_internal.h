@@ -16,8 +16,8 @@
 #define SOCKET_SILENCE_NS (25 * NS_PER_S)
 #define SOCKET_CLOSE_WAIT_NS (5 * NS_PER_S)
 #define SOCKET_ACK_BYTES_MAX (256u << 10)
-#define SOCKET_OPEN_INTERACTIONS_MAX 256 /* whose acknowledgements can still have a payload */
-#define SOCKET_ANSWERS_MAX 32            /* payloads that are being sent; then reading pauses */
+#define SOCKET_OPEN_INTERACTIONS_MAX 4096 /* whose acknowledgements can still have a payload */
+#define SOCKET_ANSWERS_MAX 32             /* payloads that are being sent; then reading pauses */
 
 struct delivery {
     struct slack_batch *batch; /* NULL: none */
@@ -28,6 +28,7 @@ struct delivery {
     struct exchange exchange;
     struct errand errand; /* these two: for references.c */
     struct slack_ts thread_ts;
+    bool is_interaction_unsent;
     bool is_asked;
 };
 

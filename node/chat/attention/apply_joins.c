@@ -3,6 +3,7 @@
 #include "chat/attention/additions.h"
 #include "chat/attention/apply_shared.h"
 #include "chat/make_private/apply_former_ids.h"
+#include "chat/slack/members.h"
 
 #include <string.h>
 
@@ -77,6 +78,17 @@ void joins_index(const struct attended *at, const struct reader_key *reader, str
     }
 }
 
+/* Whoever had joined, and is no member after the move to private, has left the public channel. */
+static void note_left_out(const struct attended *at, const struct channel_settings *before)
+{
+    uint8_t subject[ACCOUNT_KEY_BYTES];
+    struct channel_member member;
+    account_subject_key(before->reader_id, subject);
+    if (!records_get_member(at->records, at->life, subject, &member)) {
+        slack_note_member(at->records, at->life, before->stored_id, before->reader_id, false);
+    }
+}
+
 void joins_put(const struct attended *at, const struct reader_key *reader,
                struct channel_settings settings)
 {
@@ -84,6 +96,7 @@ void joins_put(const struct attended *at, const struct reader_key *reader,
     /* A join from before the channel was made private counts for nothing, and ends here. */
     const bool is_former = before.state == JOIN_CURRENT && conversation_is_marked(at->stored_id);
     if (is_former) {
+        note_left_out(at, &before);
         settings.state = JOIN_ENDED;
         records_put(at->records,
                     RECORD_KEY(joined_channel_record, reader, before.stored_id, at->life),
@@ -104,6 +117,8 @@ void joins_put(const struct attended *at, const struct reader_key *reader,
                     bytes_of_text(settings.notify == ATTENTION_ALL ? "1" : ""));
     }
     if (is_joined != was_joined) {
+        slack_note_member(at->records, at->life, at->stored_id,
+                          is_joined ? settings.reader_id : before.reader_id, is_joined);
         struct conversation conversation = records_get_conversation(at->records, at->life);
         conversation.member_count += is_joined;
         conversation.member_count -= was_joined && conversation.member_count > 0;

@@ -3,6 +3,7 @@
 
 #include "base/errors.h"
 #include "chat/guests/apply_guests.h"
+#include "chat/slack/members.h"
 
 #include <string.h>
 
@@ -47,6 +48,20 @@ static void drop_member(struct member_list *members, const uint8_t key[ACCOUNT_K
                      (struct channel_news_item){members->stored_id, key, .may_be_gone = true});
 }
 
+/* Who had joined a channel before it was made private has been in it all along. */
+static void note_joining(struct member_list *members, const struct channel_member *member)
+{
+    struct channel_settings settings = {0};
+    if (members->conversation.former_id.size > 0) {
+        const struct reader_key reader = reader_key_of(member->subject);
+        RECORDS_GET(&members->records, &settings, channel_settings_record, members->life, &reader);
+    }
+    if (member->is_direct == 0 && settings.state != JOIN_CURRENT) {
+        slack_note_member(&members->records, members->life, members->stored_id, member->subject,
+                          true);
+    }
+}
+
 void members_add(struct member_list *members, const struct members_entry *entries, size_t count)
 {
     struct conversation *conversation = &members->conversation;
@@ -67,6 +82,7 @@ void members_add(struct member_list *members, const struct members_entry *entrie
         member.newer = i + 1 == count ? (struct bytes){0} : key_bytes(entries[i + 1].key);
         put_member(members, entries[i].key, &member);
         put_membership(members, entries[i].key, "1");
+        note_joining(members, &member);
         guests_note_member(&members->records, members->life, member.subject, conversation);
         records_put(&members->records, RECORD_KEY(past_member_record, entries[i].key),
                     bytes_of_text("1"));

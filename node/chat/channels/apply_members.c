@@ -12,6 +12,7 @@
 #include "chat/channels/apply_member_list.h"
 #include "chat/hooks/apply_hooks.h"
 #include "chat/messages/apply_message.h"
+#include "chat/slack/members.h"
 #include "chat/trash/apply_trashed.h"
 
 #include <stdlib.h>
@@ -172,6 +173,10 @@ static enum command_outcome remove_member(struct step *step)
     }
     if (command->is_by_admin) {
         names_note_member(&step->members.records, step->access.channel, command->payload, false);
+    }
+    if (is_member && member.is_direct == 0) {
+        slack_note_member(&step->members.records, step->members.life, step->members.stored_id,
+                          command->payload, false);
     }
     step->is_last_leaving = is_member && step->members.conversation.member_count == 1;
     if (!is_member || step->is_last_leaving) {

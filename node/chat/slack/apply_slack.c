@@ -4,6 +4,7 @@
 #include "chat/apply_record_access.h"
 #include "chat/channels/apply_access.h"
 #include "chat/make_private/apply_former_ids.h"
+#include "chat/slack/members.h"
 #include "chat/slack/slack.h"
 
 static void acquire(struct record_access *records, const struct slack_item *item,
@@ -44,6 +45,30 @@ static void advance(struct record_access *records, const struct slack_item *item
     }
 }
 
+static void advance_members(struct record_access *records, const struct slack_item *item,
+                            const struct reader_key *bot)
+{
+    const struct slack_position next = {item->sequence, item->unacknowledged};
+    struct slack_position stored;
+    struct slack_change_number last;
+    RECORDS_GET(records, &stored, slack_member_position_record, bot);
+    RECORDS_GET(records, &last, slack_last_change_record);
+    if (item->sequence <= last.number && !is_behind(&next, &stored)) {
+        RECORDS_PUT(records, &next, slack_member_position_record, bot);
+    }
+}
+
+static bool has_later_lane(const struct chat *chat, struct bytes items)
+{
+    for (struct slack_item item; chat->applier.working.command_format < SLACK_MEMBERS_FORMAT &&
+                                 slack_items_next(&items, &item);) {
+        if (item.operation == SLACK_ADVANCE && item.lane == SLACK_LANE_MEMBERS) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void apply_item(struct record_access *records, const struct slack_item *item)
 {
     const struct reader_key bot = reader_key_of(item->bot_id);
@@ -57,14 +82,14 @@ static void apply_item(struct record_access *records, const struct slack_item *i
     if (item->operation == SLACK_ACQUIRE) {
         acquire(records, item, &bot, lease);
     } else if (lease.holder == item->holder) {
-        advance(records, item, &bot);
+        (item->lane == SLACK_LANE_MEMBERS ? advance_members : advance)(records, item, &bot);
     }
 }
 
 int apply_slack(struct chat *chat, const struct command *command, struct command_result *out)
 {
     struct bytes items = command->value;
-    if (slack_items_count(items) == 0) {
+    if (slack_items_count(items) == 0 || has_later_lane(chat, items)) {
         out->outcome = COMMAND_REFUSED;
         return 0;
     }

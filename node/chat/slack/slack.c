@@ -69,7 +69,8 @@ static bool is_complete(const struct slack_item *item)
     if (item->operation == SLACK_ACQUIRE) {
         return item->node_id.size > 0 && bytes_is_utf8(item->node_id);
     }
-    return item->operation == SLACK_ADVANCE && item->stored_id.size > 0 &&
+    return item->operation == SLACK_ADVANCE &&
+           (item->stored_id.size == 0) == (item->lane == SLACK_LANE_MEMBERS) &&
            item->lane < SLACK_LANES &&
            slack_position_is_valid(&(struct slack_position){item->sequence, item->unacknowledged});
 }

@@ -16,7 +16,13 @@
 
 /* A channel is read once for each of these, so that none waits behind another. An entry gives at
  * most one event in a lane. The numbers are stored. */
-enum slack_lane { SLACK_LANE_INTERACTIONS, SLACK_LANE_MENTIONS, SLACK_LANE_MESSAGES, SLACK_LANES };
+enum slack_lane {
+    SLACK_LANE_INTERACTIONS,
+    SLACK_LANE_MENTIONS,
+    SLACK_LANE_MESSAGES,
+    SLACK_LANE_MEMBERS, /* one for all channels, without a life or an id (members.h) */
+    SLACK_LANES
+};
 
 struct slack_lease {
     uint64_t first_ms;    /* the bot's first connection */

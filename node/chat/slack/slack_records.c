@@ -1,6 +1,7 @@
 /* The records of Socket Mode. */
 #include "chat/command.h"
 #include "chat/records/record_type.h"
+#include "chat/slack/members.h"
 #include "chat/slack/slack.h"
 
 static const struct record_field lease_fields[] = {
@@ -63,9 +64,72 @@ const struct record_type slack_removed_reaction_record = {
     .on_restore = RESTORE_KEEPS,
 };
 
+static const struct record_field change_fields[] = {
+    RECORD_NUMBER(slack_member_change, time_ms),
+    RECORD_NUMBER(slack_member_change, life),
+    RECORD_INTERNAL(slack_member_change, stored_id, COMMAND_ID_BYTES_MAX),
+    RECORD_FIELD(slack_member_change, user_id, COMMAND_ID_BYTES_MAX, MEANS_USER_ID),
+    RECORD_FIELD(slack_member_change, inviter_id, COMMAND_ID_BYTES_MAX, MEANS_USER_ID),
+    RECORD_NUMBER(slack_member_change, has_joined),
+};
+
+const struct record_type slack_member_change_record = {
+    .name = "change of members, for Slack bots",
+    .format = SLACK_MEMBERS_FORMAT,
+    .key = {KEY_TAG("Sm"), KEY_SEQUENCE},
+    .value = {VALUE_STRUCT(slack_member_change, change_fields)},
+    .on_export = NOT_EXPORTED,
+    .if_lost = "left out; bots that have not had its event do not get it",
+    .on_erasure = POLICY_KEPT("it has only ids, and goes after a day"),
+    .on_channel_deletion = POLICY_KEPT("it has only ids, and goes after a day"),
+    .on_restore = RESTORE_KEEPS,
+};
+
+static const struct record_field number_fields[] = {RECORD_NUMBER(slack_change_number, number)};
+
+const struct record_type slack_last_change_record = {
+    .name = "last change of members",
+    .format = SLACK_MEMBERS_FORMAT,
+    .key = {KEY_TAG("Sn")},
+    .value = {VALUE_STRUCT(slack_change_number, number_fields)},
+    .on_export = NOT_EXPORTED,
+    .if_lost = "left out; the next change of members writes it again",
+    .on_erasure = POLICY_UNRELATED,
+    .on_channel_deletion = POLICY_UNRELATED,
+    .on_restore = RESTORE_KEEPS,
+};
+
+const struct record_type slack_bot_join_record = {
+    .name = "join of a Slack bot",
+    .format = SLACK_MEMBERS_FORMAT,
+    .key = {KEY_TAG("Sj"), KEY_LIFE, KEY_READER},
+    .value = {VALUE_STRUCT(slack_change_number, number_fields)},
+    .on_export = NOT_EXPORTED,
+    .if_lost = "left out; the bot may learn who joined or left shortly before it came",
+    .on_erasure = POLICY_REMOVED,
+    .on_channel_deletion = POLICY_REMOVED,
+    .on_restore = RESTORE_KEEPS,
+};
+
+const struct record_type slack_member_position_record = {
+    .name = "position of a Slack bot among changes of members",
+    .format = SLACK_MEMBERS_FORMAT,
+    .key = {KEY_TAG("Sq"), KEY_READER},
+    .value = {VALUE_STRUCT(slack_position, position_fields), .is_valid = is_position},
+    .on_export = NOT_EXPORTED,
+    .if_lost = "left out; the bot gets the last day's events about members again",
+    .on_erasure = POLICY_REMOVED,
+    .on_channel_deletion = POLICY_UNRELATED,
+    .on_restore = RESTORE_KEEPS,
+};
+
 const struct record_type *const slack_records[] = {
     &slack_lease_record,
     &slack_position_record,
     &slack_removed_reaction_record,
+    &slack_member_change_record,
+    &slack_last_change_record,
+    &slack_bot_join_record,
+    &slack_member_position_record,
     NULL,
 };

@@ -1,5 +1,6 @@
 /* FindChannelName. */
 #include "base/errors.h"
+#include "base/unconst.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/channel_names/name_queries.h"
 #include "dispatch/handler.h"
@@ -84,11 +85,11 @@ static int find_name(struct finding *finding)
     rc = id.size > 0 ? find_stored(finding, id, &finding->channel) : ERR_NOT_FOUND;
     if (rc != 0 &&
         (conversation_is_marked(id) || !names_may_use_public(&finding->lister.view, id))) {
-        resolved->stored_id[0] = '\0';
+        finding->response.send_to = unconst("");
+        return rc;
     }
     finding->response.send_to = resolved->stored_id + conversation_is_marked(id);
-    finding->response.needs_binding =
-        resolved->stored_id[0] != '\0' && resolved->needs_binding && is_bot(finding);
+    finding->response.needs_binding = id.size > 0 && resolved->needs_binding && is_bot(finding);
     return rc;
 }
 

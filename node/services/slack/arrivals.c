@@ -6,6 +6,7 @@
 #include "chat/make_private/move_queries.h"
 #include "chat/messages/records.h"
 #include "chat/records/record_type.h"
+#include "chat/slack/members.h"
 #include "services/slack/relay_internal.h"
 
 #include <stdio.h>
@@ -164,8 +165,35 @@ static int take_item(struct relay *relay, const struct channel_news_item *item)
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
+static void open_members(struct bot *bot)
+{
+    static const struct channel_info no_channel;
+    check(bot, cursors_open(bot, &no_channel, SLACK_LANE_MEMBERS, bot->relay->last_change, 0));
+}
+
+static void take_member_changes(struct relay *relay)
+{
+    const uint64_t index = chat_applied(relay->dispatch->chat);
+    struct slack_change_number last;
+    if (index == relay->last_change_index ||
+        CHAT_READ(relay->dispatch->chat, NULL, &last, slack_last_change_record) != 0) {
+        return;
+    }
+    relay->last_change_index = index;
+    if (last.number == relay->last_change) {
+        return;
+    }
+    relay->last_change = last.number;
+    RELAY_EACH_BOT (relay, bot) {
+        if (bot->has_lease) {
+            open_members(bot);
+        }
+    }
+}
+
 void arrivals_take(struct relay *relay)
 {
+    take_member_changes(relay);
     struct buf list = {0};
     bool is_whole = chat_take_activity(relay->dispatch->chat, &list);
     struct channel_news_item item;
@@ -264,6 +292,7 @@ void survey_begin(struct bot *bot)
 {
     if (bot->survey.is_needed && bot->survey.stage == SURVEY_NONE) {
         bot->survey = (struct survey){.stage = SURVEY_PUBLIC};
+        open_members(bot);
         bot_make_busy(bot);
     }
 }

@@ -54,7 +54,8 @@ struct candidate {
 
 void slack_batch_destroy(struct slack_batch *batch)
 {
-    if (batch == NULL) {
+    if (batch == NULL || batch->events[0].key.lane == SLACK_LANE_MEMBERS) {
+        free(batch);
         return;
     }
     struct draft *draft = CONTAINER_OF(batch, struct draft, batch);
@@ -368,7 +369,7 @@ int reading_consider(struct reading *reading, struct message *entry, uint32_t at
 
 bool reading_is_full(const struct reading *reading)
 {
-    return reading->draft != NULL && reading->draft->is_full;
+    return reading->member_batch != NULL || (reading->draft != NULL && reading->draft->is_full);
 }
 
 static int load_origin(struct chat *chat, struct draft *draft)
@@ -435,7 +436,7 @@ int reading_complete(struct reading *reading, struct slack_batch **out)
 {
     struct draft *draft = reading->draft;
     reading->draft = NULL;
-    *out = NULL;
+    *out = reading->member_batch;
     if (draft == NULL) {
         return 0;
     }

@@ -5,13 +5,16 @@
 #include "chat/make_private/move_queries.h"
 #include "chat/messages/history.h"
 #include "chat/messages/records.h"
+#include "chat/records/record_type.h"
+#include "chat/slack/members.h"
 #include "dispatch/access/moved.h"
 #include "services/slack/relay_internal.h"
 
 #include <sys/param.h>
 
-#define DOUBLINGS_MAX 6             /* of RELAY_RETRY_NS, for an event */
-#define INTERACTION_DOUBLINGS_MAX 3 /* the same for a command or a press */
+#define DOUBLINGS_MAX 6        /* of RELAY_RETRY_NS, for an event */
+#define RETURN_DOUBLINGS_MAX 5 /* of a second, for an interaction that could not be sent */
+#define MEMBER_CHANGES_AT_ONCE 64
 /* Of the entries that are too old, so many are read to count their events. */
 #define COUNTED_MAX 100000
 
@@ -38,12 +41,12 @@ static bool is_full(const struct cursor *cursor)
 }
 
 /* A program may never acknowledge what it ignores. So a repeated event leaves the window, and after
- * a timeout only the list limits a lane. Interactions keep the window: a socket remembers few. */
+ * a timeout only the list limits a lane. Interactions have no window. */
 static bool has_capacity(const struct cursor *cursor)
 {
     return !is_full(cursor) &&
-           (cursor->fresh_count < RELAY_WINDOW_MAX ||
-            (cursor->lane != SLACK_LANE_INTERACTIONS && cursor->pending[0].timeouts > 0));
+           (cursor->fresh_count < RELAY_WINDOW_MAX || cursor->lane == SLACK_LANE_INTERACTIONS ||
+            cursor->pending[0].timeouts > 0);
 }
 
 static void queue_if_ready(struct cursor *cursor)
@@ -121,8 +124,11 @@ static int load(struct bot *bot, const struct channel_info *channel, enum slack_
 {
     struct buf memory = {0};
     struct slack_position position;
-    int rc = CHAT_READ(bot_chat(bot), &memory, &position, slack_position_record,
-                       channel_info_life(channel), &bot->key, lane);
+    int rc =
+        lane == SLACK_LANE_MEMBERS
+            ? CHAT_READ(bot_chat(bot), &memory, &position, slack_member_position_record, &bot->key)
+            : CHAT_READ(bot_chat(bot), &memory, &position, slack_position_record,
+                        channel_info_life(channel), &bot->key, lane);
     if (rc == 0 && (position.sequence < needed || position.unacknowledged.size > 0)) {
         rc = create(bot, channel, lane, &position, out);
     }
@@ -221,7 +227,7 @@ static void make_space(struct cursor *cursor)
         count_expired(bot, cursor->parked.count);
         end_parking(cursor);
     }
-    if (!is_full(cursor) || cursor->lane == SLACK_LANE_INTERACTIONS) {
+    if (!is_full(cursor)) {
         return;
     }
     size_t count = 0;
@@ -232,6 +238,24 @@ static void make_space(struct cursor *cursor)
         } else {
             park(cursor, cursor->pending[count].sequence);
         }
+    }
+    remove_oldest(cursor, count);
+}
+
+/* An interaction is listed only in case its socket closes. So a full list gives up those that were
+ * sent first, and holds up no later one. */
+static void drop_interactions(struct cursor *cursor)
+{
+    const size_t excess = is_full(cursor) ? cursor->pending_count / 4 : 0;
+    size_t count = 0;
+    for (; count < cursor->pending_count; count++) {
+        const struct pending *pending = &cursor->pending[count];
+        const bool is_expired =
+            pending->sent_ms + SLACK_INTERACTION_MS < cursor->bot->relay->now_ms;
+        if (pending->sent_ms == 0 || (!is_expired && count >= excess)) {
+            break;
+        }
+        (is_expired ? count_expired : count_ignored)(cursor->bot, 1);
     }
     remove_oldest(cursor, count);
 }
@@ -257,7 +281,7 @@ void cursors_tick(struct bot *bot)
     for (struct cursor *cursor = cursor_of(ordered_first(&bot->cursors)); cursor != NULL;
          cursor = next) {
         next = cursor_of(ordered_next(&cursor->node));
-        make_space(cursor);
+        (cursor->lane == SLACK_LANE_INTERACTIONS ? drop_interactions : make_space)(cursor);
         if (cursor->is_at_end && cursor->pending_count == 0 && cursor->parked.count == 0 &&
             list_is_empty(&cursor->report_link) && cursor->report <= bot->relay->reports.settled) {
             destroy(cursor);
@@ -324,6 +348,24 @@ void cursors_acknowledge(struct slack_stream *stream, const struct slack_event_k
     queue_if_ready(cursor);
 }
 
+static void note_unsent(struct cursor *cursor, struct pending *pending)
+{
+    pending->stream = NULL;
+    pending->due_ns =
+        cursor->bot->relay->now_ns + (NS_PER_S << MIN(pending->attempts - 1, RETURN_DOUBLINGS_MAX));
+    cursor->due_ns = MIN(cursor->due_ns, pending->due_ns);
+}
+
+void cursors_return(struct slack_stream *stream, const struct slack_event_key *key)
+{
+    struct cursor *cursor = find(stream->bot, key->life, key->lane);
+    for (size_t i = 0; cursor != NULL && i < cursor->pending_count; i++) {
+        if (cursor->pending[i].sequence == key->sequence && cursor->pending[i].stream == stream) {
+            note_unsent(cursor, &cursor->pending[i]);
+        }
+    }
+}
+
 void cursors_take_back(struct slack_stream *stream)
 {
     BOT_EACH_CURSOR (stream->bot, cursor) {
@@ -334,6 +376,7 @@ void cursors_take_back(struct slack_stream *stream)
             if (cursor->pending[i].stream == stream) {
                 cursor->pending[i].stream = NULL;
                 cursor->pending[i].timeouts = 0;
+                cursor->pending[i].sent_ms = 0;
                 cursor->pending[i].due_ns = cursor->due_ns = 0;
             }
         }
@@ -343,12 +386,15 @@ void cursors_take_back(struct slack_stream *stream)
 
 static void note_sent(struct cursor *cursor, struct pending *pending, struct slack_stream *stream)
 {
-    const uint32_t doublings_max =
-        cursor->lane == SLACK_LANE_INTERACTIONS ? INTERACTION_DOUBLINGS_MAX : DOUBLINGS_MAX;
     struct relay *relay = stream->relay;
     relay->counts.sent++;
     relay->counts.repeated += pending->attempts > 0;
-    pending->due_ns = relay->now_ns + (RELAY_RETRY_NS << MIN(pending->attempts, doublings_max));
+    /* A slow handler would run again for each repeat of an interaction. */
+    pending->due_ns =
+        cursor->lane == SLACK_LANE_INTERACTIONS
+            ? UINT64_MAX
+            : relay->now_ns + (RELAY_RETRY_NS << MIN(pending->attempts, DOUBLINGS_MAX));
+    pending->sent_ms = relay->now_ms;
     pending->timeouts += pending->stream != NULL;
     pending->stream = stream;
     pending->serial = ++stream->serial;
@@ -441,9 +487,23 @@ static bool is_due(struct pending *pending, uint64_t now_ns)
     return pending->due_ns <= now_ns;
 }
 
+static int consider_again(struct reading *reading, const struct pending *pending, enum verdict *out)
+{
+    if (reading->lane == SLACK_LANE_MEMBERS) {
+        return reading_consider_member(reading, pending->sequence, pending->attempts, out);
+    }
+    const struct channel_key key = channel_key_of(&reading->channel);
+    struct message_page *page = NULL;
+    int rc = chat_read_page(bot_chat(reading->bot), &key, pending->sequence - 1, 1, &page);
+    if (rc == 0 && page->count > 0) {
+        rc = reading_consider(reading, page->messages[0], pending->attempts, out);
+    }
+    page_unref(page);
+    return rc;
+}
+
 static int read_repeats(struct cursor *cursor, struct reading *reading, struct slack_stream *stream)
 {
-    const struct channel_key key = channel_key_of(&reading->channel);
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < cursor->pending_count && !reading_is_full(reading);) {
         struct pending *pending = &cursor->pending[i];
@@ -451,13 +511,8 @@ static int read_repeats(struct cursor *cursor, struct reading *reading, struct s
             i++;
             continue;
         }
-        struct message_page *page = NULL;
         enum verdict verdict = VERDICT_NO_EVENT;
-        rc = chat_read_page(bot_chat(cursor->bot), &key, pending->sequence - 1, 1, &page);
-        if (rc == 0 && page->count > 0) {
-            rc = reading_consider(reading, page->messages[0], pending->attempts, &verdict);
-        }
-        page_unref(page);
+        rc = consider_again(reading, pending, &verdict);
         if (rc == 0 && verdict == VERDICT_ADDED) {
             note_sent(cursor, pending, stream);
             i++;
@@ -469,13 +524,15 @@ static int read_repeats(struct cursor *cursor, struct reading *reading, struct s
     return rc;
 }
 
+/* A change of members has no `entry`. */
 static int take_entry(struct cursor *cursor, struct reading *reading, struct slack_stream *stream,
-                      struct message *entry)
+                      uint64_t sequence, struct message *entry)
 {
     enum verdict verdict = VERDICT_NO_EVENT;
     int rc = ARRAY_RESERVE(&cursor->pending, cursor->pending_count, &cursor->pending_capacity);
-    if (rc == 0 && entry->sequence != cursor->acked) {
-        rc = reading_consider(reading, entry, 0, &verdict);
+    if (rc == 0 && sequence != cursor->acked) {
+        rc = entry != NULL ? reading_consider(reading, entry, 0, &verdict)
+                           : reading_consider_member(reading, sequence, 0, &verdict);
     }
     if (rc != 0) {
         return rc;
@@ -483,15 +540,15 @@ static int take_entry(struct cursor *cursor, struct reading *reading, struct sla
     if (verdict == VERDICT_ADDED) {
         struct pending *pending = &cursor->pending[cursor->pending_count++];
         /* What is read again after a rewind has had its repeats, and gets one more. */
-        *pending = (struct pending){
-            .sequence = entry->sequence,
-            .timeouts = entry->sequence < cursor->acked ? RELAY_TIMEOUTS_MAX - 1 : 0};
+        *pending =
+            (struct pending){.sequence = sequence,
+                             .timeouts = sequence < cursor->acked ? RELAY_TIMEOUTS_MAX - 1 : 0};
         cursor->fresh_count++;
         cursor->bot->pending_count++;
         note_sent(cursor, pending, stream);
     }
     count_expired(cursor->bot, verdict == VERDICT_EXPIRED);
-    cursor->after = entry->sequence;
+    cursor->after = sequence;
     cursor_note_change(cursor);
     return 0;
 }
@@ -511,7 +568,7 @@ static int read_new(struct cursor *cursor, struct reading *reading, struct slack
     for (size_t i = 0; rc == 0 && page != NULL && i < page->count && cursor->after < last &&
                        has_capacity(cursor) && !reading_is_full(reading);
          i++) {
-        rc = take_entry(cursor, reading, stream, page->messages[i]);
+        rc = take_entry(cursor, reading, stream, page->messages[i]->sequence, page->messages[i]);
     }
     page_unref(page);
     cursor->is_at_end = cursor->after >= last;
@@ -539,6 +596,25 @@ static int read_lane(struct cursor *cursor, struct reading *reading, struct slac
     return rc == 0 ? read_new(cursor, reading, stream) : rc;
 }
 
+static int read_members(struct cursor *cursor, struct reading *reading, struct slack_stream *stream)
+{
+    const struct record_key all = RECORD_PREFIX(slack_member_change_record);
+    struct record_key key = RECORD_KEY(slack_member_change_record, cursor->after);
+    int rc = read_repeats(cursor, reading, stream);
+    for (size_t i = 0;
+         rc == 0 && i < MEMBER_CHANGES_AT_ONCE && has_capacity(cursor) && !reading_is_full(reading);
+         i++) {
+        struct key_parts parts;
+        rc = chat_next_record(bot_chat(cursor->bot), &all, &key, NULL);
+        cursor->is_at_end = rc == ERR_NOT_FOUND;
+        if (rc == 0 &&
+            record_key_parse(&slack_member_change_record, record_key_bytes(&key), &parts)) {
+            rc = take_entry(cursor, reading, stream, parts.sequence, NULL);
+        }
+    }
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
 static void step(struct cursor *cursor, struct slack_stream *stream)
 {
     struct relay *relay = stream->relay;
@@ -547,7 +623,9 @@ static void step(struct cursor *cursor, struct slack_stream *stream)
     lister.sees_all = false; /* even with `access`, a private channel is for its members */
     struct reading reading = {.bot = cursor->bot, .lane = cursor->lane, .lister = &lister};
     struct slack_batch *batch = NULL;
-    int rc = read_lane(cursor, &reading, stream);
+    const uint64_t serial = stream->serial;
+    int rc =
+        (cursor->lane == SLACK_LANE_MEMBERS ? read_members : read_lane)(cursor, &reading, stream);
     const int completed = reading_complete(&reading, &batch);
     rc = rc == 0 ? completed : rc;
     channel_lister_close(&lister);
@@ -556,7 +634,11 @@ static void step(struct cursor *cursor, struct slack_stream *stream)
     }
     cursor->due_ns = UINT64_MAX;
     for (size_t i = 0; i < cursor->pending_count; i++) {
-        cursor->due_ns = MIN(cursor->due_ns, cursor->pending[i].due_ns);
+        struct pending *pending = &cursor->pending[i];
+        if (batch == NULL && pending->stream == stream && pending->serial > serial) {
+            note_unsent(cursor, pending);
+        }
+        cursor->due_ns = MIN(cursor->due_ns, pending->due_ns);
     }
     /* After an error, the next tick tries again. A trim or a deletion has only overtaken it. */
     if (rc == 0 || rc == ERR_BUSY) {

@@ -1,4 +1,4 @@
-/* Removes what was kept of removed reactions for Slack bots. */
+/* Removes what was kept of removed reactions, and of changes of members, for Slack bots. */
 #include "chat/accounts/account_queries.h"
 #include "chat/slack/stale_reactions.h"
 #include "services/job_list.h"
@@ -15,8 +15,16 @@ static bool is_needed(struct chat *chat)
 static int take_step(struct job_step *step)
 {
     struct record_key *after = step->state;
-    const int rc = slack_find_stale_reactions(step->chat, (uint64_t)step->node->log_time_ms, after,
-                                              step->command);
+    int rc =
+        after->size == 0
+            ? slack_find_stale_changes(step->chat, (uint64_t)step->node->log_time_ms, step->command)
+            : 0;
+    if (rc != 0 || step->command->size > 0) {
+        step->has_more = rc == 0;
+        return rc;
+    }
+    rc = slack_find_stale_reactions(step->chat, (uint64_t)step->node->log_time_ms, after,
+                                    step->command);
     step->has_more = after->size > 0;
     return rc;
 }

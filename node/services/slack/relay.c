@@ -128,6 +128,8 @@ static bool take_change(struct relay *relay)
     struct buf acks = stream->acks;
     const bool is_asked = stream->is_asked;
     const bool is_closed = stream->is_closed;
+    const struct slack_event_key returned = stream->returned;
+    stream->returned.sequence = 0;
     stream->acks = (struct buf){0};
     stream->is_asked = false;
     pthread_mutex_unlock(&relay->lock);
@@ -140,6 +142,9 @@ static bool take_change(struct relay *relay)
         cursors_acknowledge(stream, &keys[i]);
     }
     buf_finish(&acks);
+    if (stream->bot != NULL && returned.sequence != 0) {
+        cursors_return(stream, &returned);
+    }
     if (is_closed) {
         if (stream->bot != NULL) {
             detach(stream);

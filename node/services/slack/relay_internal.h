@@ -24,7 +24,8 @@
 /* An event that was sent and is not acknowledged. */
 struct pending {
     uint64_t sequence;
-    uint64_t due_ns;
+    uint64_t due_ns; /* UINT64_MAX: an interaction that its stream holds */
+    uint64_t sent_ms;
     struct slack_stream *stream; /* that has got it; NULL: that one is gone */
     uint64_t serial;             /* its number in that stream */
     uint32_t attempts;
@@ -124,7 +125,8 @@ struct slack_stream {
     /* Under the relay's lock. */
     struct list changed_link;
     struct slack_stream_news news;
-    struct buf acks; /* struct slack_event_key */
+    struct buf acks;                 /* struct slack_event_key */
+    struct slack_event_key returned; /* its sequence is 0 if there is none */
     bool is_asked;
     bool is_closed;
     /* The thread's. */
@@ -188,6 +190,8 @@ struct relay {
     uint64_t serving_ns;              /* the last tick at which it was of use to clients */
     uint64_t tick_ns;
     uint64_t take_ns;
+    uint64_t last_change;       /* of members, */
+    uint64_t last_change_index; /* as of this applied index */
     struct ordered bots;
     struct list busy; /* bots that have something to do now */
     struct reports reports;
@@ -241,7 +245,8 @@ struct reading {
     enum slack_lane lane;
     const struct channel_lister *lister;
     struct channel_info channel;
-    struct draft *draft; /* NULL: no event yet */
+    struct draft *draft;              /* NULL: no event yet */
+    struct slack_batch *member_batch; /* in its place, in SLACK_LANE_MEMBERS */
 };
 
 enum verdict { VERDICT_NO_EVENT, VERDICT_EXPIRED, VERDICT_ADDED };
@@ -249,6 +254,9 @@ enum verdict { VERDICT_NO_EVENT, VERDICT_EXPIRED, VERDICT_ADDED };
 /* Adds the entry to the batch if it is an event now. Errors: those of the store. */
 int reading_consider(struct reading *reading, struct message *entry, uint32_t attempt,
                      enum verdict *out);
+/* In member_events.c: the same for a change of members. */
+int reading_consider_member(struct reading *reading, uint64_t number, uint32_t attempt,
+                            enum verdict *out);
 bool reading_is_full(const struct reading *reading);
 /* Ends the reading. `*out` is NULL if it has no event. Errors: ERR_NOMEM, those of the store. */
 int reading_complete(struct reading *reading, struct slack_batch **out);
@@ -263,6 +271,7 @@ int cursors_open(struct bot *bot, const struct channel_info *channel, enum slack
 /* Reads a part of one channel for one hungry stream. False: there was nothing to do. */
 bool cursors_serve(struct bot *bot);
 void cursors_acknowledge(struct slack_stream *stream, const struct slack_event_key *key);
+void cursors_return(struct slack_stream *stream, const struct slack_event_key *key);
 /* Makes what the stream has not acknowledged due. */
 void cursors_take_back(struct slack_stream *stream);
 /* Starts the repeats that are due, makes space in full lists, and frees the cursors that are done.

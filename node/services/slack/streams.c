@@ -51,6 +51,13 @@ void slack_stream_acknowledge(struct slack_stream *stream, const struct slack_ev
     unlock_changed(stream);
 }
 
+void slack_stream_return(struct slack_stream *stream, const struct slack_event_key *key)
+{
+    pthread_mutex_lock(&stream->relay->lock);
+    stream->returned = *key;
+    unlock_changed(stream);
+}
+
 void slack_stream_close(struct slack_stream *stream)
 {
     pthread_mutex_lock(&stream->relay->lock);

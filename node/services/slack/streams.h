@@ -17,6 +17,10 @@ enum slack_event_type {
     SLACK_EVENT_REACTION,
     SLACK_EVENT_REMOVED_REACTION,
     SLACK_EVENT_MENTION,
+    /* Each of these two is alone in its batch. Its entry has only a time, and the member as author.
+     */
+    SLACK_EVENT_JOINED,
+    SLACK_EVENT_LEFT,
     SLACK_EVENT_COMMAND,
     SLACK_EVENT_PRESS, /* also the use of an element of a message */
     SLACK_EVENT_TYPED, /* any other interaction with a type */
@@ -43,6 +47,7 @@ struct slack_event {
     /* Of both events about reactions. */
     struct bytes reaction;
     struct bytes reactor_id;
+    const char *inviter_id; /* of both events about members; empty: none */
 };
 
 /* Events of one channel, which the bot may read at this moment. Either all are of the type
@@ -90,6 +95,9 @@ void slack_stream_take(struct slack_stream *stream, struct slack_stream_news *ou
 void slack_stream_next(struct slack_stream *stream);
 /* A key that is unknown, or acknowledged already, is ignored. */
 void slack_stream_acknowledge(struct slack_stream *stream, const struct slack_event_key *key);
+/* An interaction comes again only once its stream has closed, or after this, which says that the
+ * one of the last batch could not be sent. */
+void slack_stream_return(struct slack_stream *stream, const struct slack_event_key *key);
 /* `wake` does not run after this. */
 void slack_stream_close(struct slack_stream *stream);
 

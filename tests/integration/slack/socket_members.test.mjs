@@ -1,0 +1,121 @@
+// Socket Mode's events about members, and how often it sends an interaction.
+// Long: it waits for a repeat.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { Team, bearer } from '../lib/accounts.mjs';
+import { until } from '../lib/cluster.mjs';
+import { callSlack, slackId } from '../lib/slack.mjs';
+import { SlackSocket, kindOf } from '../lib/slack_socket.mjs';
+
+const users = {};
+const tokens = {};
+const never = () => false;
+let team;
+
+before(async () => {
+  team = await (await Team.create({
+    size: 1,
+    auth: '    keeper: {channels: {"*": [read, send, create, manage]}, conversations: [create]}',
+    extra: 'slack: {enabled: true}',
+  })).start();
+  for (const id of ['ann', 'bob']) users[id] = await team.join(id, ['keeper']);
+});
+after(() => team?.destroy());
+
+const call = (who, method, request) => team.call(users[who] ?? team.root, method, request);
+const nameOf = (id) => [...Object.keys(users), 'cy'].find((each) => slackId('U', each) === id);
+const changesOf = (socket) => socket.envelopes.filter((each) => /^member_/.test(kindOf(each))).map(({ payload: { event } }) =>
+  `${event.type === 'member_joined_channel' ? '+' : '-'}${nameOf(event.user)} ${event.channel_type}${event.inviter ? ` by ${nameOf(event.inviter)}` : ''}`);
+
+/** Creates the app if it is new. @param {import('node:test').TestContext} t @param {string} id @param {object} [options] */
+async function connect(t, id, options) {
+  if (!tokens[id]) {
+    await call('root', 'CreateBot', { userId: id, roles: ['keeper'] });
+    await call('root', 'SetCommands', { botId: id, commands: [{ name: id }] });
+    tokens[id] = (await call('root', 'CreateToken', { name: 'slack', userId: id })).token;
+    users[id] = bearer(tokens[id]);
+  }
+  const socket = await SlackSocket.open(team.cluster.nodes[0], tokens[id], options);
+  t.after(() => socket.close());
+  return socket;
+}
+
+/** Takes the next changes, and resolves to their envelopes. @param {SlackSocket} socket @param {...string} expected */
+async function expect(socket, ...expected) {
+  await until(expected.join(), () => changesOf(socket).length >= expected.length, { every: 5 });
+  assert.deepEqual(changesOf(socket), expected);
+  return socket.envelopes.splice(0);
+}
+
+// The bot's own: slackapi/bolt-js 225 and 1847. No inviter: Netflix/dispatch 562.
+test('each way into and out of a public channel is an event', async (t) => {
+  const socket = await connect(t, 'greeter');
+  const channelId = 'hall';
+  await call('ann', 'CreateChannel', { channelId });
+  await call('ann', 'AddChannelMembers', { channelId, userIds: ['greeter', 'ann'] });
+  for (const method of ['JoinChannel', 'JoinChannel', 'RemoveChannelMember', 'JoinChannel']) await call('bob', method, { channelId });
+  await call('ann', 'RemoveChannelMember', { channelId, userId: 'bob' });
+  await call('bob', 'JoinChannel', { channelId: 'a' });
+  await call('ann', 'SetDefaultChannel', { channelId, isDefault: true });
+  await team.join('cy');
+  await call('root', 'SetDisabled', { userId: 'cy', isDisabled: true });
+  await call('root', 'EraseUser', { userId: 'cy' });
+  const [{ payload }] = await expect(socket, '+greeter C by ann', '+bob C', '-bob C', '+bob C', '-bob C', '+cy C', '-cy C');
+  assert.deepEqual([payload.event.channel, payload.event.team], [slackId('C', channelId), payload.team_id]);
+  await call('ann', 'SetDefaultChannel', { channelId });
+  await callSlack(team.cluster.nodes[0], tokens.greeter, 'conversations.leave', { channel: channelId });
+  await call('bob', 'JoinChannel', { channelId });
+  await call('greeter', 'CreateChannel', { channelId: 'own' });
+  await expect(socket, '-greeter C', '+greeter C');
+});
+
+test("a private channel's changes are for its members, and a direct one has none", async (t) => {
+  const [inside, outside] = [await connect(t, 'inside'), await connect(t, 'outside')];
+  await call('ann', 'OpenDirect', { userIds: ['inside'] });
+  await call('ann', 'CreateChannel', { channelId: 'moving' });
+  await call('ann', 'AddChannelMembers', { channelId: 'moving', userIds: ['inside', 'outside'] });
+  await expect(inside, '+inside C by ann', '+outside C by ann');
+  await expect(outside, '+outside C by ann');
+  const { channelId } = (await call('ann', 'MakeChannelPrivate', { channelId: 'moving', memberIds: ['inside', 'bob'] })).channel;
+  await expect(inside, '+bob G by ann', '-outside G');
+  await call('bob', 'RemoveChannelMember', { channelId });
+  await call('ann', 'AddChannelMembers', { channelId, userIds: ['bob'] });
+  await expect(inside, '-bob G', '+bob G by ann');
+  await call('ann', 'RemoveChannelMember', { channelId, userId: 'inside' });
+  await call('bob', 'CreatePrivateChannel', { name: 'new', memberIds: ['outside'] });
+  await expect(inside, '-inside G');
+  await expect(outside, '-outside C', '+outside G by bob');
+});
+
+test('changes wait for an absent app, also over a restart, and keep their event_id', async (t) => {
+  const first = await connect(t, 'absent', { acks: never });
+  await call('absent', 'JoinChannel', { channelId: 'a' });
+  const [{ payload }] = await expect(first, '+absent C');
+  await first.close();
+  await call('ann', 'CreateChannel', { channelId: 'later' });
+  for (const who of ['absent', 'bob']) await call(who, 'JoinChannel', { channelId: 'later' });
+  await team.cluster.nodes[0].restart();
+  await team.cluster.leader();
+  const second = await connect(t, 'absent');
+  assert.equal((await expect(second, '+absent C', '+absent C', '+bob C'))[0].payload.event_id, payload.event_id);
+  await second.close();
+  await call('bob', 'RemoveChannelMember', { channelId: 'later' });
+  await expect(await connect(t, 'absent'), '-bob C');
+});
+
+test('a command goes to a live socket once, holds up no later one, and can be answered late', async (t) => {
+  const slow = await connect(t, 'ship', { acks: never });
+  const texts = Array.from({ length: 300 }, (_, i) => `${i}`);
+  let direct;
+  for (const text of texts) direct = await call('ann', 'RunCommand', { channelId: 'a', name: 'ship', text });
+  await slow.withText('slash_commands', texts.at(-1));
+  await call('ship', 'JoinChannel', { channelId: 'a' });
+  await slow.next('member_joined_channel', (envelope) => envelope.retry_attempt > 0);
+  assert.deepEqual(slow.texts('slash_commands'), texts);
+  slow.ack(slow.envelopes[0], { text: 'shipped' });
+  await until('the answer', async () => (await call('ann', 'ReadHistory', { channelId: direct.channelId, afterSequence: direct.sequence })).messages.length);
+  const next = await connect(t, 'ship');
+  await slow.close();
+  await next.withText('slash_commands', texts.at(-1));
+  assert.deepEqual(next.texts('slash_commands'), texts.slice(1));
+});
