@@ -6,6 +6,8 @@
 #include "base/errors.h"
 #include "chat/attention/join_change.h"
 #include "chat/attention/upkeep.h"
+#include "chat/channel_names/names.h"
+#include "chat/channels/claims.h"
 #include "chat/channels/conversation_queries.h"
 #include "chat/make_private/move.h"
 #include "chat/trash/trash.h"
@@ -72,6 +74,8 @@ static void take_entry(struct input *input, struct buf *out)
         .has_retention = detail >= 32,
         .retention.max_messages = detail / 32,
     };
+    command.name = (what & 64) != 0 ? bytes_of_text(PICK(people, detail)) : (struct bytes){0};
+    command.is_by_admin = what >= 128 && claims_cover_naming(&command);
     bool has_list = command.kind == COMMAND_CREATE_PRIVATE || command.kind == COMMAND_ADD_MEMBERS;
     command.payload = has_list ? buf_bytes(&list) : bytes_of_text(PICK(people, who / 4));
     account_subject_key(command.author_id, command.guard.subject);
@@ -80,7 +84,17 @@ static void take_entry(struct input *input, struct buf *out)
         command.mentions = (struct bytes){"\1", 1};
         command.thread = THREAD_ONLY;
     }
-    if (command.kind == COMMAND_UPKEEP) {
+    if (what == 0xff) {
+        struct buf value = {0};
+        name_change_encode(
+            &(struct name_change){command.author_id, command.name, command.channel_id, detail & 1},
+            &value);
+        command_encode(&(struct command){.kind = COMMAND_CHANNEL_NAME,
+                                         .value = rights < 128 ? buf_bytes(&value)
+                                                               : take_bytes(input, detail)},
+                       out);
+        buf_finish(&value);
+    } else if (command.kind == COMMAND_UPKEEP) {
         const struct reader_key reader = reader_key_of(command.author_id);
         upkeep_append_command(&(struct upkeep_change){{&reader, detail % 2 * sizeof(reader)}}, out);
     } else if (command.kind == COMMAND_CHANGE_JOINS) {
@@ -144,7 +158,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct input input = {data, size};
     struct replicas replicas;
     replicas_init(&replicas);
-    for (uint64_t index = 1; index <= ENTRIES_MAX && input.left > 0; index++) {
+    account_change_append_command(
+        &(struct account_change){.operation = ACCOUNT_CREATE_BOT, .user_id = bytes_of_text("dan")},
+        &replicas.entry);
+    replicas_apply(&replicas, 1);
+    for (uint64_t index = 2; index <= ENTRIES_MAX && input.left > 0; index++) {
         take_entry(&input, &replicas.entry);
         replicas_apply(&replicas, index);
         check_members(replicas.chats[0], bytes_of_text(PICK(ids, index)));

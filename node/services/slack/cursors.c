@@ -15,6 +15,9 @@
 #define DOUBLINGS_MAX 6        /* of RELAY_RETRY_NS, for an event */
 #define RETURN_DOUBLINGS_MAX 5 /* of a second, for an interaction that could not be sent */
 #define MEMBER_CHANGES_AT_ONCE 64
+/* Changes of members that are no events have the position stored only once in so many. So that
+ * lane's cursor is kept. */
+#define MEMBER_CHANGES_UNSTORED 1024
 /* Of the entries that are too old, so many are read to count their events. */
 #define COUNTED_MAX 100000
 
@@ -282,8 +285,9 @@ void cursors_tick(struct bot *bot)
          cursor = next) {
         next = cursor_of(ordered_next(&cursor->node));
         (cursor->lane == SLACK_LANE_INTERACTIONS ? drop_interactions : make_space)(cursor);
-        if (cursor->is_at_end && cursor->pending_count == 0 && cursor->parked.count == 0 &&
-            list_is_empty(&cursor->report_link) && cursor->report <= bot->relay->reports.settled) {
+        if (cursor->lane != SLACK_LANE_MEMBERS && cursor->is_at_end && cursor->pending_count == 0 &&
+            cursor->parked.count == 0 && list_is_empty(&cursor->report_link) &&
+            cursor->report <= bot->relay->reports.settled) {
             destroy(cursor);
         } else {
             queue_if_ready(cursor);
@@ -549,7 +553,9 @@ static int take_entry(struct cursor *cursor, struct reading *reading, struct sla
     }
     count_expired(cursor->bot, verdict == VERDICT_EXPIRED);
     cursor->after = sequence;
-    cursor_note_change(cursor);
+    if (entry != NULL || verdict != VERDICT_NO_EVENT || sequence % MEMBER_CHANGES_UNSTORED == 0) {
+        cursor_note_change(cursor);
+    }
     return 0;
 }
 

@@ -29,6 +29,8 @@ const TABLE = {
     SendMessages: { right: 'send', request: { messages: [{ channelId: 'a' }] }, on: unary },
     Publish: { right: 'send', request: { frame: 1, messages: [{ channelId: 'a' }] }, on: [] },
     ReadHistory: { right: 'read', request: { channelId: 'a' }, on: unary },
+    FindChannelName: { right: null, request: { name: 'a' }, on: unary },
+    BindChannelName: { right: 'users', request: { name: 'a', botId: 'nobody' }, on: unary },
     ListChannels: { right: null, request: {}, on: unary },
     Subscribe: { right: 'read', request: { channelId: 'a' }, on: ['ws'] },
     GetPresence: { right: 'read', request: { channelId: 'a' }, on: unary },

@@ -46,6 +46,8 @@ const ON_CHANNEL = {
     [on({ kind: 'EDIT', targetSequence: 1 }), NO_TARGET, FORBIDDEN, OK],
     [on({ kind: 'DELETE', targetSequence: 5 }), 'PERMISSION_DENIED NOT_AUTHOR', FORBIDDEN, OK],
   ],
+  FindChannelName: [[on(), OK, OK, OK], [on({ sequence: 1 }), OK, OK, OK], [(id) => ({ listedIds: [id] }), OK, OK, OK]],
+  BindChannelName: [[on({ name: 'x' }), NO_ACCOUNTS, NO_ACCOUNTS, NO_ACCOUNTS]],
   SendMessages: [[batch(), OK, FORBIDDEN, OK], [batch({ authorId: 'ann' }), MISMATCH, FORBIDDEN, OK]],
   Publish: [[batch(), OK, FORBIDDEN, OK], [batch({ authorId: 'ann' }), MISMATCH, FORBIDDEN, OK]],
   ReadHistory: [
@@ -162,6 +164,8 @@ const SLACK_ON_CHANNEL = {
   'conversations.invite': [[slack({ users: 'new' }), OK, OK, OK]],
   'conversations.setTopic': [[slack({ topic: 'New' }), OK, NO_SCOPE, OK]],
   'conversations.archive': [[slack(), NO_SCOPE, OK, OK]],
+  'conversations.unarchive': [[slack(), ...Array(3).fill('SLACK not_archived')]],
+  'conversations.rename': [[slack({ name: 'renamed' }), 'SLACK not_authorized', 'SLACK not_authorized', OK]],
   'reactions.add': [[at(1, { name: 'tada' }), NO_MESSAGE, NO_SCOPE, OK]],
   'reactions.remove': [[at(1, { name: 'tada' }), NO_MESSAGE, NO_SCOPE, 'SLACK no_reaction']],
   'reactions.get': [[at(1), NO_MESSAGE, NO_SCOPE, OK]],
@@ -175,11 +179,12 @@ const SLACK_LISTS = {
   'conversations.info': [{ channel: `#${NAME}` }],
 };
 // These end with a look at the list of channels, so the audit log has no line that names one.
-const SLACK_FROM_LIST = ['conversations.info', 'conversations.open', 'conversations.leave'];
+const SLACK_FROM_LIST = ['conversations.info', 'conversations.open', 'conversations.leave', 'FindChannelName'];
 // The test of an app covers these, and the events of its socket, which events.h lists.
 const SLACK_OF_APP = ['chat.postEphemeral', 'files.completeUploadExternal', 'conversations.create', 'apps.connections.open'];
 const SOCKET_EVENTS = { MESSAGE: 'message', CHANGE: 'message_changed', DELETION: 'message_deleted', REACTION: 'reaction_added',
-  REMOVED_REACTION: 'reaction_removed', MENTION: 'app_mention', COMMAND: 'slash_commands', PRESS: 'interactive' };
+  REMOVED_REACTION: 'reaction_removed', MENTION: 'app_mention', JOINED: 'member_joined_channel', LEFT: 'member_left_channel',
+  COMMAND: 'slash_commands', PRESS: 'interactive' };
 const SLACK_UNRELATED = 'api.test auth.test emoji.list team.info bots.info users.list users.info users.lookupByEmail files.getUploadURLExternal'.split(' ');
 
 // The same for IRC. `$` is the channel, and MSGID is one of its messages.
@@ -215,7 +220,7 @@ const ON_PART = {
 };
 
 // The table's callers get no further than to a permission of the cluster, so the audit log names no channel.
-const REFUSED_AT_ONCE = ['ScheduleMessage', 'MakeChannelPrivate', 'CreateInvite', 'GetUsers'];
+const REFUSED_AT_ONCE = ['BindChannelName', 'ScheduleMessage', 'MakeChannelPrivate', 'CreateInvite', 'GetUsers'];
 
 // After one of these, the channel is of no use for another call.
 const FINAL = ['DeleteChannel', 'RemoveChannelMember', 'TrashChannel', 'conversations.leave', 'conversations.archive'];
@@ -736,6 +741,8 @@ describe('a channel that somebody has used', () => {
       const sequence = await send('MESSAGE', 0, `@app ${text}`);
       await send('EDIT', sequence, `@app ${text}!`);
       const reaction = await send('REACTION', asked.sequence, '👍');
+      await byAnn('AddChannelMembers', { channelId, userIds: ['root'] });
+      await byAnn('RemoveChannelMember', { channelId, userId: 'root' });
       await byAnn('RunCommand', { channelId, name: 'go' });
       await byAnn('PressButton', { channelId, sequence: asked.sequence, actionId: 'go' });
       return () => Promise.all([send('DELETE', reaction), send('DELETE', sequence)]);
@@ -748,6 +755,7 @@ describe('a channel that somebody has used', () => {
     for (const kind of kinds.filter(isUndoing)) await socket.next(kind);
 
     await byAnn('RemoveChannelMember', { channelId, userId: 'app' });
+    await socket.next('member_left_channel', ({ payload }) => payload.event.user === slackId('U', 'app'));
     const seen = new Set(socket.envelopes.map(({ payload }) => payload.event_id ?? payload.trigger_id));
     const later = () => socket.envelopes.filter(({ payload }) => !seen.has(payload.event_id ?? payload.trigger_id));
     await (await causeEvents('afterwards'))();

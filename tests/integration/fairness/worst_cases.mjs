@@ -141,6 +141,7 @@ const accounts = {
     await member.callAll('SetEmoji', times(99, (i) => ({ name: `doomed${i}`, aliasOf: 'doomed' })));
     return { request: { name: 'doomed' }, mayFail: ['NOT_FOUND'] };
   },
+  FindChannelName: async (member) => ({ request: { listedIds: (await largeChannels(member)).slice(0, 250) } }),
   async ListEmoji(member) {
     await manyEmoji(member);
     return { request: { query: '_', limit: 1000 }, calls: LARGE_CALLS, check: ({ hasMore }) => hasMore };

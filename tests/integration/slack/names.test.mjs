@@ -14,7 +14,7 @@ before(async () => {
   team = await (await Team.create({
     size: 1,
     auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
-    keeper: {channels: {"*": [manage]}}
+    keeper: {channels: {"*": [manage]}, cluster: [import]}
     sender: {channels: {"*": [send]}}`,
     extra: 'slack: {enabled: true}',
   })).start();
@@ -54,6 +54,11 @@ test("an admin's name works, and no namesake takes it before or after its first 
   await call('boss', 'UpdateChannel', { channelId: 'team-ops', name: 'Site Crew' });
   for (const name of ['#site-crew', '#team_ops']) await assertMeans(name, 'team-ops');
   assert.deepEqual([await listed('team-ops'), await listed('team_ops')], [[idOf('team-ops')], []]);
+});
+
+test('an imported name works', async () => {
+  await call('boss', 'ImportChannel', { sourceKey: 'k', channelId: 'from-slack', name: 'from_slack' });
+  await assertMeans('#from_slack', 'from-slack');
 });
 
 test('an earlier id beats a name, and two names beat each other', async () => {

@@ -149,9 +149,10 @@ test('nothing comes from imports, from before the first connection or joining, o
   const socket = await connect(t, id);
   for (const channelId of [secret, 'a']) await say('ann', channelId, 'hidden @narrow');
   await say('ann', id, '@narrow');
-  await until('the visible ones', () => socket.envelopes.length >= 10);
+  await until('the visible ones', () => socket.envelopes.length >= 13);
   await leave(socket);
-  assert.deepEqual(socket.envelopes.map(textOf), Array(10).fill(`<@${slackId('U', id)}>`));
+  assert.deepEqual(socket.envelopes.map((each) => textOf(each) ?? kindOf(each)).sort(),
+    [...Array(10).fill(`<@${slackId('U', id)}>`), ...Array(3).fill('member_joined_channel')]);
 });
 
 test('what is not acknowledged comes again, unless it was deleted or its access has ended', async (t) => {
@@ -261,7 +262,7 @@ test('a flood that is not acknowledged holds up no command, mention or other cha
   assert.equal(socket.envelopes.slice(0, repeat < 0 ? undefined : repeat).filter((envelope) => /^m\d/.test(textOf(envelope))).length, 200);
   socket.acks = (envelope) => textOf(envelope) !== 'm0';
   socket.envelopes.filter(socket.acks).forEach((envelope) => socket.ack(envelope));
-  await until('the rest', () => new Set(socket.envelopes.map(({ payload }) => payload.event_id)).size === 604);
+  await until('the rest', () => new Set(socket.envelopes.map(({ payload }) => payload.event_id)).size === 605);
   await leave(socket);
 });
 

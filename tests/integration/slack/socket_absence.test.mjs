@@ -71,10 +71,10 @@ test('a bot that returns gets what has happened in new, archived and restored ch
   await call(id, 'JoinChannel', { channelId: 'joined' });
   await say('ann', (await call('ann', 'OpenDirect', { userIds: [id] })).channel.channelId, 'direct');
   const socket = await connect(t, id);
-  await until('the events', () => socket.envelopes.length >= 5);
+  await until('the events', () => socket.envelopes.length >= 6);
   await leave(socket);
-  assert.deepEqual(socket.envelopes.map((envelope) => `${kindOf(envelope)} ${textOf(envelope).split(' ').at(-1)}`).sort(),
-    ['app_mention archived', 'app_mention joined', 'app_mention restored', 'message direct', 'message joined']);
+  assert.deepEqual(socket.envelopes.map((envelope) => `${kindOf(envelope)} ${textOf(envelope)?.split(' ').at(-1) ?? ''}`.trim()).sort(),
+    ['app_mention archived', 'app_mention joined', 'app_mention restored', 'member_joined_channel', 'message direct', 'message joined']);
 });
 
 test('deleting a private answer, an interaction or a deleted message gives no event', async (t) => {

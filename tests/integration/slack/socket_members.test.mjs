@@ -56,13 +56,13 @@ test('each way into and out of a public channel is an event', async (t) => {
   for (const method of ['JoinChannel', 'JoinChannel', 'RemoveChannelMember', 'JoinChannel']) await call('bob', method, { channelId });
   await call('ann', 'RemoveChannelMember', { channelId, userId: 'bob' });
   await call('bob', 'JoinChannel', { channelId: 'a' });
-  await call('ann', 'SetDefaultChannel', { channelId, isDefault: true });
+  await call('ann', 'SetChannelDefault', { channelId, isDefault: true });
   await team.join('cy');
   await call('root', 'SetDisabled', { userId: 'cy', isDisabled: true });
   await call('root', 'EraseUser', { userId: 'cy' });
   const [{ payload }] = await expect(socket, '+greeter C by ann', '+bob C', '-bob C', '+bob C', '-bob C', '+cy C', '-cy C');
   assert.deepEqual([payload.event.channel, payload.event.team], [slackId('C', channelId), payload.team_id]);
-  await call('ann', 'SetDefaultChannel', { channelId });
+  await call('ann', 'SetChannelDefault', { channelId });
   await callSlack(team.cluster.nodes[0], tokens.greeter, 'conversations.leave', { channel: channelId });
   await call('bob', 'JoinChannel', { channelId });
   await call('greeter', 'CreateChannel', { channelId: 'own' });
@@ -94,7 +94,8 @@ test('changes wait for an absent app, also over a restart, and keep their event_
   await first.close();
   await call('ann', 'CreateChannel', { channelId: 'later' });
   for (const who of ['absent', 'bob']) await call(who, 'JoinChannel', { channelId: 'later' });
-  await team.cluster.nodes[0].restart();
+  await team.cluster.stopNode(0);
+  await team.cluster.ready(team.cluster.startNode(0));
   await team.cluster.leader();
   const second = await connect(t, 'absent');
   assert.equal((await expect(second, '+absent C', '+absent C', '+bob C'))[0].payload.event_id, payload.event_id);

@@ -5,6 +5,7 @@ extern const struct generator accounts_generator;
 extern const struct generator admin_events_generator;
 extern const struct generator apps_generator;
 extern const struct generator attention_generator;
+extern const struct generator channel_names_generator;
 extern const struct generator channels_generator;
 extern const struct generator cluster_generator;
 extern const struct generator emoji_generator;
@@ -29,13 +30,18 @@ extern const struct generator slack_generator;
 extern const struct generator trash_generator;
 
 const struct generator *const team_generators[] = {
-    &accounts_generator, &admin_events_generator, &attention_generator,
-    &channels_generator, &cluster_generator,      &emoji_generator,
-    &erasure_generator,  &guests_generator,       &groups_generator,
-    &import_generator,   &mail_generator,         &make_private_generator,
-    &messages_generator, &organization_generator, &notifications_generator,
-    &policy_generator,   &preferences_generator,  &push_generator,
-    &renewal_generator,  &scheduled_generator,    &second_factor_generator,
-    &shares_generator,   &trash_generator,        &apps_generator,
-    &slack_generator,    &invites_generator,      NULL,
+    &accounts_generator,      &admin_events_generator,
+    &attention_generator,     &channels_generator,
+    &channel_names_generator, &cluster_generator,
+    &emoji_generator,         &erasure_generator,
+    &guests_generator,        &groups_generator,
+    &import_generator,        &mail_generator,
+    &make_private_generator,  &messages_generator,
+    &organization_generator,  &notifications_generator,
+    &policy_generator,        &preferences_generator,
+    &push_generator,          &renewal_generator,
+    &scheduled_generator,     &second_factor_generator,
+    &shares_generator,        &trash_generator,
+    &apps_generator,          &slack_generator,
+    &invites_generator,       NULL,
 };

@@ -119,6 +119,7 @@ static struct command example(enum command_kind kind)
     case COMMAND_MAKE_PRIVATE:
     case COMMAND_GUEST:
     case COMMAND_GROUP:
+    case COMMAND_CHANNEL_NAME:
     case COMMAND_ORGANIZATION:
     case COMMAND_EMOJI:
     case COMMAND_RENEWAL:

@@ -11,6 +11,7 @@
 #include "chat/apps/interaction.h"
 #include "chat/attention/join_change.h"
 #include "chat/attention/upkeep.h"
+#include "chat/channel_names/names.h"
 #include "chat/channels/claims.h"
 #include "chat/cluster/finalize.h"
 #include "chat/emoji/emoji.h"
@@ -29,6 +30,7 @@
 #include "chat/records/record_types.h"
 #include "chat/scheduled/scheduled.h"
 #include "chat/second_factor/second_factor.h"
+#include "chat/slack/members.h"
 #include "chat/slack/slack.h"
 #include "chat/slack/ticket.h"
 #include "chat/trash/trash.h"
@@ -383,6 +385,33 @@ static inline void samples_schedule(struct chat *chat, int64_t now_ms)
 }
 
 /* An image with an alias, and a deleted name. */
+/* "shipper" creates a channel as an admin, binds its name, and acknowledges its own joining. */
+static inline void samples_name_channel(struct chat *chat, int64_t now_ms)
+{
+    const struct name_change change = {bytes_of_text("shipper"), bytes_of_text("ship_it"),
+                                       bytes_of_text("ship-it"), 0};
+    struct buf values[2] = {0};
+    struct buf entry = {0};
+    name_change_encode(&change, &values[0]);
+    slack_items_add(&values[1], &(struct slack_item){SLACK_ADVANCE, change.bot_id, .holder = 1,
+                                                     .lane = SLACK_LANE_MEMBERS, .sequence = 1});
+    const struct command commands[] = {
+        {.kind = COMMAND_CREATE_CHANNEL,
+         .sender_id = change.bot_id,
+         .channel_id = change.channel_id,
+         .name = change.name,
+         .is_by_admin = true},
+        {.kind = COMMAND_CHANNEL_NAME, .value = buf_bytes(&values[0])},
+        {.kind = COMMAND_SLACK, .value = buf_bytes(&values[1])},
+    };
+    for (size_t i = 0; i < RECORD_COUNT(commands); i++) {
+        command_encode(&commands[i], &entry);
+        samples_take(chat, &entry, now_ms);
+    }
+    buf_finish(&values[0]);
+    buf_finish(&values[1]);
+}
+
 static inline void samples_add_emoji(struct chat *chat, int64_t now_ms)
 {
     const struct bytes actor = bytes_of_text("careful");
@@ -459,6 +488,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_move_channel(samples->chat, samples->now_ms);
     samples_index_addresses(samples->chat, samples->now_ms);
     samples_schedule(samples->chat, samples->now_ms);
+    samples_name_channel(samples->chat, samples->now_ms);
     samples_add_emoji(samples->chat, samples->now_ms);
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
 }

@@ -4,6 +4,7 @@
 
 #include "chat/messages/records.h"
 #include "chat/records/record_queries.h"
+#include "chat/slack/members.h"
 #include "chat/slack/slack.h"
 #include "chat/slack/stale_reactions.h"
 
@@ -268,6 +269,32 @@ static void test_a_removed_reaction_goes_when_retention_has_trimmed_it(void **st
     }
 }
 
+static void test_changes_of_members_need_format_12_and_are_kept_for_a_day(void **state)
+{
+    struct fixture *f = *state;
+    const struct slack_item position = {SLACK_ADVANCE, bytes_of_text(BOT), FIRST,
+                                        .lane = SLACK_LANE_MEMBERS};
+    const struct record_key all = RECORD_PREFIX(slack_member_change_record);
+    struct command create = {
+        .kind = COMMAND_CREATE_CHANNEL, .timestamp_ms = NOW_MS, .sender_id = bytes_of_text("ann")};
+    RUN(f, claim(BOT, FIRST, 0));
+    DONE(f, create);
+    assert_int_equal(run(f, position, NOW_MS), COMMAND_REFUSED);
+    assert_int_equal(chat_next_record(f->chat, &all, &(struct record_key){0}, NULL), ERR_NOT_FOUND);
+    create.is_by_admin = true; /* raises the format */
+    DONE(f, create);
+    RUN(f, position);
+    struct buf encoded = {0};
+    struct command trim;
+    assert_int_equal(slack_find_stale_changes(f->chat, NOW_MS + SLACK_EVENT_MS, &encoded), 0);
+    assert_int_equal(encoded.size, 0);
+    assert_int_equal(slack_find_stale_changes(f->chat, NOW_MS + 2 * SLACK_EVENT_MS, &encoded), 0);
+    assert_int_equal(command_decode(buf_bytes(&encoded), &trim), 0);
+    DONE(f, trim);
+    assert_int_equal(chat_next_record(f->chat, &all, &(struct record_key){0}, NULL), ERR_NOT_FOUND);
+    buf_finish(&encoded);
+}
+
 #define WITH_CHAT(test) cmocka_unit_test_setup_teardown(test, open_chat, close_chat)
 
 int main(void)
@@ -281,6 +308,7 @@ int main(void)
         cmocka_unit_test(test_a_list_keeps_sequences_that_are_far_apart),
         WITH_CHAT(test_a_removed_reaction_is_kept_for_a_day_once_a_bot_has_connected),
         WITH_CHAT(test_a_removed_reaction_goes_when_retention_has_trimmed_it),
+        WITH_CHAT(test_changes_of_members_need_format_12_and_are_kept_for_a_day),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
