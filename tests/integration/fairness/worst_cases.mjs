@@ -141,6 +141,10 @@ const accounts = {
     await member.callAll('SetEmoji', times(99, (i) => ({ name: `doomed${i}`, aliasOf: 'doomed' })));
     return { request: { name: 'doomed' }, mayFail: ['NOT_FOUND'] };
   },
+  async BindChannelName(member) {
+    const [bot, channelId] = [await newBot(member, 'binder'), await publicChannel(member, longId())];
+    return { request: (i) => ({ name: String(i).padEnd(256, 'x'), channelId }), token: () => bot.token };
+  },
   FindChannelName: async (member) => ({ request: { listedIds: (await largeChannels(member)).slice(0, 250) } }),
   async ListEmoji(member) {
     await manyEmoji(member);

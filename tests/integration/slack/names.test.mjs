@@ -14,7 +14,7 @@ before(async () => {
   team = await (await Team.create({
     size: 1,
     auth: `    maker: {channels: {"*": [read, send, create]}, conversations: [create]}
-    keeper: {channels: {"*": [manage]}, cluster: [import]}
+    keeper: {channels: {"*": [manage]}}
     sender: {channels: {"*": [send]}}`,
     extra: 'slack: {enabled: true}',
   })).start();
@@ -57,7 +57,7 @@ test("an admin's name works, and no namesake takes it before or after its first 
 });
 
 test('an imported name works', async () => {
-  await call('boss', 'ImportChannel', { sourceKey: 'k', channelId: 'from-slack', name: 'from_slack' });
+  await team.call(team.root, 'ImportChannel', { sourceKey: 'k', channelId: 'from-slack', name: 'from_slack' });
   await assertMeans('#from_slack', 'from-slack');
 });
 
