@@ -121,7 +121,7 @@ static bool answer(struct socket *socket, const struct interaction *interaction,
     return true;
 }
 
-/* An interaction whose answer cannot be sent from here stays unacknowledged, and comes again. */
+/* The program has acted, so an interaction is acknowledged even if its answer cannot be sent. */
 void acks_take(struct socket *socket, struct bytes text)
 {
     json_t *ack = NULL;
@@ -141,9 +141,11 @@ void acks_take(struct socket *socket, struct bytes text)
                                                          : 0u;
     const bool has_answer = (traits & TRAIT_ACK_SETS_VIEW) != 0 ||
                             ((traits & TRAIT_ACK_ANSWERS) != 0 && is_answer(payload));
-    if (!has_answer || (interaction != NULL && answer(socket, interaction, payload, text.size))) {
-        slack_stream_acknowledge(socket->stream, &key);
-        forget(socket, interaction);
+    if (has_answer && (interaction == NULL || !answer(socket, interaction, payload, text.size))) {
+        complain(socket, interaction == NULL ? "its interaction is too old, or was answered"
+                                             : "out of memory");
     }
+    slack_stream_acknowledge(socket->stream, &key);
+    forget(socket, interaction);
     json_decref(ack);
 }
