@@ -60,7 +60,7 @@ static void check_round_trip(const uint8_t *data, size_t size)
         {"<!here>", "&lt;!here&gt;"},
         {"`*x* <y>`", "`*x* &lt;y&gt;`"},
         {"(x)", "(x)"},
-        {"🎉", "🎉"},
+        {"👍🏽", ":+1::skin-tone-4:"},
         {"<@UMFXG4>", "&lt;@UMFXG4&gt;"},
         {"https://a.example/b", "<https://a.example/b>"},
         {"[a b](https://a.example/?c&d)", "<https://a.example/?c&amp;d|a b>"}};

@@ -31,6 +31,8 @@ function edited(message, edit) {
   const current = { ...message, payload: edit.payload, mentioned: edit.mentioned };
   if (edit.buttons) current.buttons = edit.buttons;
   else delete current.buttons;
+  if (edit.layout) current.layout = edit.layout;
+  else delete current.layout;
   const editorId = edit.senderId ?? edit.authorId;
   if (editorId !== message.authorId || message.isFromHook) current.editorId = editorId;
   // The message may have been deleted after its page was read.

@@ -6,7 +6,9 @@ import { callSlack, slackId } from '../../integration/lib/slack.mjs';
 import { SlackSocket } from '../../integration/lib/slack_socket.mjs';
 import { pathOf } from './apps.mjs';
 
-const BUTTON = { type: 'actions', elements: [{ type: 'button', action_id: 'go', value: 'v', text: { type: 'plain_text', text: 'Go' } }] };
+// 0.2.0 returns all blocks in this form, and later versions return them as they were given.
+const SECTION = { type: 'section', block_id: 'text', text: { type: 'mrkdwn', text: '_choose_', verbatim: true } };
+const BUTTON = { type: 'actions', block_id: 'buttons', elements: [{ type: 'button', action_id: 'go', value: 'v', text: { type: 'plain_text', text: 'Go', emoji: true } }] };
 
 // Members that are random, or depend on the time: only their types are facts.
 const VOLATILE = /^(ts|\w+_ts|latest\w*|last_read|last_set|created|updated|timestamp|event_time|envelope_id|event_id|event_context|trigger_id|\w*url\w*|permalink\w*|file_id|image_\d+|\w*team(_id)?)$/;
@@ -48,7 +50,7 @@ export async function observeSlack(facts, team) {
   await call('conversations.invite', { channel, users: user });
   await call('conversations.setTopic', { channel, topic: 'A topic' });
   const { ts } = await call('chat.postMessage', { channel, text: `*hello* <@${user}>` });
-  await call('chat.update', { channel, ts, text: 'choose', blocks: [{ type: 'section', text: { type: 'mrkdwn', text: '_choose_' } }, BUTTON] });
+  await call('chat.update', { channel, ts, text: '_choose_', blocks: [SECTION, BUTTON] });
   for (const method of ['reactions.add', 'reactions.get', 'reactions.remove', 'pins.add', 'pins.remove']) await call(method, { channel, timestamp: ts, name: 'tada' });
   await call('chat.getPermalink', { channel, message_ts: ts });
   await call('chat.postEphemeral', { channel, user, text: 'only for you' });

@@ -64,6 +64,7 @@ const TABLE = {
     ListScheduled: { right: null, request: {}, on: unary },
     CancelScheduled: { right: null, request: { scheduledId: '1' }, on: unary },
     GetInteraction: { right: 'read', request: { channelId: 'a', sequence: 1 }, on: unary },
+    UseElement: { right: 'read', request: { channelId: 'a', sequence: 1, blockId: 'b', actionId: 'x' }, on: unary },
     UploadFile: { right: 'send', request: { channelId: 'a', name: 'x' }, on: [] },
     DiscardUpload: { right: 'send', request: { channelId: 'a', fileId: '0'.repeat(32) }, on: unary },
     // Of a file that does not exist. files.test.mjs has who may download one.

@@ -88,6 +88,7 @@ const ON_CHANNEL = {
   SetPinned: [[on({ sequence: 1, isPinned: true }), NO_TARGET, FORBIDDEN, OK], [on({ sequence: 5, isPinned: true }), OK, FORBIDDEN, OK]],
   ListPins: [[on(), OK, FORBIDDEN, OK]],
   RunCommand: [[on({ name: 'x' }), NO_COMMAND, FORBIDDEN, NO_COMMAND]],
+  UseElement: [[on({ sequence: 1, blockId: 'b', actionId: 'x', clientMessageId: 'i' }), NO_TARGET, FORBIDDEN, NO_BUTTON], [on({ sequence: 5, blockId: 'b', actionId: 'x' }), NO_BUTTON, FORBIDDEN, NO_BUTTON]],
   PressButton: [[on({ sequence: 1, actionId: 'x' }), NO_TARGET, FORBIDDEN, NO_BUTTON], [on({ sequence: 5, actionId: 'x' }), NO_BUTTON, FORBIDDEN, NO_BUTTON]],
   GetInteraction: [[on({ sequence: 1 }), NO_TARGET, FORBIDDEN, NO_TARGET], [on({ sequence: 5 }), NO_TARGET, FORBIDDEN, NO_TARGET]],
   GetPresence: [[on(), OK, FORBIDDEN, OK]],

@@ -426,6 +426,15 @@ const writes = {
     const { channelId, sequence } = await member.call('RunCommand', { channelId: await publicChannel(member), name: 'acker', text: controls(16384) });
     return { request: { channelId, sequence } };
   },
+  async UseElement(member) { // it parses the largest layout, and stores the largest values
+    const bot = await newBot(member, 'chooser');
+    const channelId = await publicChannel(member, longId());
+    const elements = times(20, (i) => ({ type: 'plain_text_input', action_id: String(i) }));
+    const menu = { type: 'static_select', options: times(13_000, (i) => ({ value: String(i) })) };
+    await bot.call('SendMessage', { channelId, layout: JSON.stringify({ blocks: [{ type: 'actions', block_id: 'b', elements: [...elements, menu] }] }) });
+    const values = JSON.stringify({ b: { ...times(20, () => 'x'.repeat(3000)) } });
+    return { request: { channelId, sequence: 1, blockId: 'b', actionId: '0', values } };
+  },
   async PressButton(member) { // it reads the list of edits and the largest buttons, and stores the largest value
     const bot = await newBot(member, 'presser');
     const channelId = await publicChannel(member, longId());

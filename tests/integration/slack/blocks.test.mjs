@@ -1,9 +1,13 @@
 // Layouts and their elements, natively and in Slack's API.
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Team, bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
 import { until } from '../lib/cluster.mjs';
 import { base64, openStream, textOf } from '../lib/conversations.mjs';
+import { ctl } from '../lib/ctl.mjs';
+import { HookReceiver } from '../lib/hook_receiver.mjs';
+import { saveSecret } from '../lib/logins.mjs';
 import { callSlack, slackId } from '../lib/slack.mjs';
 import { SlackSocket } from '../lib/slack_socket.mjs';
 import { WsClient } from '../lib/websocket.mjs';
@@ -15,6 +19,7 @@ const users = {};
 let team;
 let node;
 let socket;
+let receiver;
 
 const plain = (text) => ({ type: 'plain_text', text });
 const section = (text, more) => ({ type: 'section', text: { type: 'mrkdwn', text }, ...more });
@@ -54,9 +59,11 @@ async function delivered(act, kind = 'interactive') {
 }
 
 before(async () => {
-  team = await (await Team.create({ size: 1, extra: 'slack: {enabled: true}\nsearch: {enabled: true}', auth: `    person: {channels: {"*": [read, send]}, conversations: [create]}
+  receiver = await HookReceiver.start();
+  const extra = `slack: {enabled: true}\nsearch: {enabled: true}\nwebhooks: {allowed_hosts: ["${receiver.host}"]}`;
+  team = await (await Team.create({ size: 1, extra, auth: `    person: {channels: {"*": [read, send]}, conversations: [create]}
     blind: {channels: {"*": [send]}}
-    mighty: {channels: {"*": [read, send, send_as, moderate]}}` })).start();
+    mighty: {channels: {"*": [read, send, send_as, moderate, manage]}}` })).start();
   node = team.cluster.knownLeader;
   users.root = team.root;
   users.ann = await team.join('ann', ['person']);
@@ -66,6 +73,7 @@ before(async () => {
   socket = await SlackSocket.open(node, tokens.bot);
 });
 after(async () => {
+  receiver.close();
   await socket?.close();
   await team.destroy();
 });
@@ -237,6 +245,30 @@ test('buttons work in attachments, with a URL and as feedback; older clients get
   assert.deepEqual((await read({ channel, ts })).blocks, [section('Dropped', { block_id: 'done' })]);
   assert.deepEqual(await drop('once'), first);
   assert.equal(await outcomeOf(drop('again')), NO_ELEMENT);
+});
+
+test('hooks and exports have layouts and values until an erasure; an import keeps the text', async () => {
+  await addBot('leaver', 'person');
+  const { channel } = await post('exported', { text: 'first' });
+  await call('mod', 'CreateOutgoingHook', { channelId: 'exported', name: 'out', url: `${receiver.origin}/out` });
+  const blocks = [section('visible'), actions({ type: 'plain_text_input', action_id: 'note' })];
+  await slack('chat.postMessage', { channel, blocks, metadata: { event_type: 'regretted layout' } }, 'leaver');
+  assert.match((await receiver.received('/out', 1))[0].body, /regretted layout/);
+  await slack('chat.postMessage', { channel, blocks });
+  const { channelId: direct } = await use('exported', 'note', { note: 'regretted value' }, { sequence: 3 }, 'leaver');
+  const login = ['-addr', node.grpc, '-token-file', saveSecret(team.cluster.dir, 'token', team.root.authorization.replace('Bearer ', ''))];
+  const regrets = async (file) => {
+    await ctl([...login, 'backup', 'save', file]);
+    return new Set((await ctl(['backup', 'export', '-all', file])).stdout.match(/regretted \w+/g));
+  };
+  const file = join(team.cluster.dir, 'backup');
+  assert.deepEqual(await regrets(file), new Set(['regretted layout', 'regretted value']));
+  const { stdout, stderr } = await ctl([...login, 'import', 'backup', file, '-channel', 'exported', '-rename', 'exported=again', '-dry-run']);
+  assert.match(stdout + stderr, /messages with blocks or buttons/);
+  await call('root', 'SetDisabled', { userId: 'leaver', isDisabled: true });
+  await call('root', 'EraseUser', { userId: 'leaver', eraseMessages: true });
+  await until('the erasure', async () => (await history('exported'))[1].isDeleted && (await call('bot', 'ReadHistory', { channelId: direct })).messages[0].isDeleted);
+  assert.deepEqual(await regrets(`${file}-after`), new Set());
 });
 
 // bolt-python 842 and slack-go 888: answers and containers have their thread.

@@ -181,28 +181,10 @@ test('an argument that has no effect is named in a warning', async () => {
   const warned = async (method, args) => (await slack(method, { channel, text: 'x', ...args })).warning;
   const { ts, warning } = await slack('chat.postMessage', { channel, text: 'x', username: '', as_user: true, reply_broadcast: false });
   assert.equal(warning, undefined);
-  assert.equal(await warned('chat.postMessage', { username: 'ci', icon_emoji: ':ghost:', icon_url: 'x', metadata: { event_type: 'a' } }),
+  assert.equal(await warned('chat.postMessage', { username: 'ci', icon_emoji: ':ghost:', icon_url: 'x', metadata: 'no object' }),
     'ignored_username,ignored_icon_emoji,ignored_icon_url,ignored_metadata');
   assert.equal(await warned('chat.update', { ts, file_ids: ['F1'], reply_broadcast: true }), 'ignored_file_ids,ignored_reply_broadcast');
-  assert.equal(await warned('chat.postEphemeral', { user: 'ann', thread_ts: ts }), 'ignored_thread_ts');
-});
-
-test('an update warns where Slack would retain what it omits', async () => {
-  const { channel } = await newChannel();
-  const attachments = [{ text: 'card' }];
-  const warned = async (posted, args) => {
-    const { ts } = await slack('chat.postMessage', { channel, text: 'x', ...posted });
-    const { ok, warning } = await slack('chat.update', { channel, ts, ...args });
-    assert.ok(ok);
-    return warning;
-  };
-  assert.equal(await warned({ attachments }, { text: 'y' }), 'attachments_not_retained');
-  assert.equal(await warned({ attachments, client_msg_id: 'card' }, { text: 'y' }), 'attachments_not_retained');
-  assert.equal(await warned({}, { text: 'y', attachments }), 'attachments_not_retained');
-  assert.equal(await warned({ attachments }, { attachments }), 'blocks_not_retained');
-  assert.equal(await warned({ attachments }, { text: 'y', attachments }), undefined);
-  assert.equal(await warned({ attachments }, { text: 'y', attachments: [] }), undefined);
-  assert.equal(await warned({}, { text: 'y' }), undefined);
+  assert.equal(await warned('chat.postEphemeral', { user: 'ann', thread_ts: '1.999999' }), 'ignored_thread_ts');
 });
 
 test('replies stay in their thread unless they are broadcast', async () => {
@@ -222,11 +204,11 @@ test('replies stay in their thread unless they are broadcast', async () => {
 test('a message with blocks is posted from a form, updated and deleted', async () => {
   const { channelId, channel } = await newChannel();
   const blocks = [{ type: 'section', text: { type: 'mrkdwn', text: 'Deploy?' } }, { type: 'actions', elements: [
-    { type: 'button', action_id: 'go', text: { type: 'plain_text', text: 'Go' } }, { type: 'datepicker', action_id: 'day' }] }];
+    { type: 'button', action_id: 'go', text: { type: 'plain_text', text: 'Go' } }, { type: 'external_select', action_id: 'day' }] }];
   const form = new URLSearchParams({ token: `xoxb-${token}`, channel, blocks: JSON.stringify(blocks) });
   const { ts, message, response_metadata: metadata } = (await post('chat.postMessage', FORM, String(form))).json;
-  assert.deepEqual(message.blocks, blocks);
-  assert.match(metadata.warnings.join(), /datepicker/);
+  assert.deepEqual(message.blocks, blocks.map((block, i) => ({ ...block, block_id: message.blocks[i].block_id })));
+  assert.match(metadata.warnings.join(), /external_select/);
   const updated = await slack('chat.update', { channel, ts, text: 'Done' });
   const [first, edit] = await history(channelId);
   assert.deepEqual([updated.ts, updated.text, updated.message.edited.ts], [ts, 'Done', tsOf(edit)]);

@@ -106,6 +106,8 @@ static bool generate_message(const struct model *model, struct team_draft *draft
         command->message_kind = MESSAGE_EDIT;
         command->target_sequence = model->sequence;
     }
+    command->has_rich_extras = extras.button_count > 0 && value[0] % 2 == 0;
+    extras.layout = command->has_rich_extras ? "{}" : NULL;
     message_extras_encode(&extras, &draft->value);
     command->kind = COMMAND_SEND_MESSAGE;
     command->payload = bytes_of_text("text");

@@ -194,6 +194,8 @@ static const struct method_case {
     {DISPATCH_DELETE_EMOJI, "", 0},
     {DISPATCH_LIST_EMOJI, "{}", 0},
     {DISPATCH_GET_EMOJI, "{}", 0},
+    {DISPATCH_USE_ELEMENT,
+     "{\"channelId\":\"a\",\"sequence\":1,\"blockId\":\"b\",\"actionId\":\"x\"}", AUTH_READ},
     {DISPATCH_FIND_CHANNEL_NAME, "{}", 0},
     {DISPATCH_BIND_CHANNEL_NAME, "", 0}, /* tests/integration/slack/names.test.mjs */
 };

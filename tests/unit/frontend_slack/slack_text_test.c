@@ -86,7 +86,7 @@ static void test_each_piece_goes_there_and_back(void **state)
         {"> **quoted** @ann\n> > deeper\n\nreply", "&gt; *quoted* @ann\n&gt; &gt; deeper\n\nreply"},
         {"## Plan\n- a\n  - b\n* c\n1. d\n2) e", NULL},
         {"| a | b |\n| --- | --- |\n| 1 | 2 |", NULL},
-        {":tada: 🎉 10:30:00", NULL},
+        {":tada: 10:30:00", NULL},
         {"rm *.o *.a; 2 * 3 * 4; snake_case_name __init__ ~/bin C:\\dir", NULL},
         {"select count(*), sum(*) from t", NULL},
         {"a.**b.** (**c**)", "a." J "*b.* (*c*)"},
@@ -161,7 +161,7 @@ static void make_text(struct random *random, bool is_slack, struct buf *out)
         {"&lt;", "&amp;lt;"},
         {"(x)", "(x)"},
         {":tada:", ":tada:"},
-        {"🎉", "🎉"},
+        {"👍🏽", ":+1::skin-tone-4:"},
         {"@ann", "<@" ANN ">"},
         {"@here", "<!here>"},
         {"@bob", "@bob"},
@@ -280,6 +280,22 @@ static void test_reactions_have_slacks_names(void **state)
     }
 }
 
+static void test_emoji_become_their_codes(void **state)
+{
+    static const char *const there[][2] = {
+        {"🎉 ❤️ ✅✅", ":tada: :heart: :white_check_mark::white_check_mark:"},
+        {"🇨🇭🇨🇭 1️⃣ 👨‍👩‍👦", ":flag-ch::flag-ch: :one: :man-woman-boy:"},
+        {"**🎉**", "*:tada:*"}};
+    static const char *const both[][2] = {{"thanks🎉🎉", "thanks:tada::tada:"},
+                                          {"🎉done", ":tada:done"},
+                                          {"好🎉好", "好:tada:好"},
+                                          {"👍🏽", ":+1::skin-tone-4:"},
+                                          {"`🎉` ™ →"},
+                                          {"std::thread::id a:key:b main.c:100: x"}};
+    assert_ways(there, COUNT(there), true, false);
+    assert_ways(both, COUNT(both), true, true);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -290,6 +306,7 @@ int main(void)
         cmocka_unit_test(test_an_echo_mentions_nobody_whom_the_original_did_not),
         cmocka_unit_test(test_here_does_not_become_channel),
         cmocka_unit_test(test_reactions_have_slacks_names),
+        cmocka_unit_test(test_emoji_become_their_codes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

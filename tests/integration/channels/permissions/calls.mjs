@@ -88,6 +88,7 @@ export const CALLS = {
   GetPresence: call(),
   SendSignal: call((channel, { id }) => ({ kind: 'typing', userId: id })),
   RunCommand: call({ name: 'unknown' }),
+  UseElement: call(({ root }) => ({ sequence: root, blockId: 'b', actionId: 'unknown', clientMessageId: 'element' })),
   PressButton: call(({ root }) => ({ sequence: root, actionId: 'unknown' })),
   ScheduleMessage: custom(async (session, { channelId }) => {
     const { scheduled } = await session.call('ScheduleMessage', { message: { channelId, payload }, sendUnixMs: Date.now() + 3600000 });
