@@ -1,4 +1,4 @@
-// Moves the cluster's marks past the opened inbox items that nothing unread precedes. Mail and push know only the marks.
+// Moves the cluster's marks past the opened inbox items that nothing unread precedes. Programs and IRC know only the marks.
 import { hasRow, isKnownTo, isPlain } from '../lib/story.js';
 import { History } from '../messages/history.js';
 import { overrides } from '../store/overrides.js';

@@ -1,9 +1,11 @@
 /* The person's inbox says what concerns them, so its rules are not repeated here. */
 #include "base/errors.h"
 #include "chat/messages/records.h"
+#include "chat/push/push_queries.h"
 #include "dispatch/handler.h"
 #include "dispatch/login/account_status.h"
 #include "services/notices/notices.h"
+#include "json/json.h"
 
 static int find_principal(struct dispatch *dispatch, const char *user_id, struct principal **out)
 {
@@ -31,6 +33,7 @@ int notice_reader_open(struct dispatch *dispatch, const char *user_id, struct no
 
 void notice_reader_close(struct notice_reader *reader)
 {
+    json_decref(reader->opened);
     channel_lister_close(&reader->lister);
     principal_drop(reader->principal);
 }
@@ -75,6 +78,9 @@ int notice_choose_item(struct notice_reader *reader, const struct reader_state *
         (reader->here_count == NOTICE_HERE_MAX && item->reason == INBOX_EVERYONE)) {
         return ERR_NOT_FOUND;
     }
+    if (notice_is_opened(reader, item->channel, item->position.sequence)) {
+        return ERR_NOT_FOUND;
+    }
     bool is_here = false;
     int rc = item->reason == INBOX_EVERYONE ? find_here(reader->chat, item, &is_here) : 0;
     reader->here_count += is_here;
@@ -89,6 +95,25 @@ bool notice_wants_all(const struct channel_info *channel, const struct reader_st
 {
     return state->is_joined && state->notify != ATTENTION_NONE &&
            (channel->is_direct || state->notify == ATTENTION_ALL);
+}
+
+/* The size of the preferences limits the repeats. */
+int notice_find_message(struct notice_reader *reader, const struct channel_info *channel,
+                        uint64_t after, uint64_t end, uint64_t *out)
+{
+    for (;;) {
+        uint64_t found = 0;
+        const int rc = chat_find_push_message(reader->chat, channel, after, end, reader->reader.id,
+                                              PUSH_SCANNED_MAX, &found);
+        if (rc != 0) {
+            return rc;
+        }
+        if (found == 0 || !notice_is_opened(reader, channel, found)) {
+            *out = found;
+            return 0;
+        }
+        end = found - 1;
+    }
 }
 
 bool notice_is_quiet(const struct account *account, uint64_t now_ms)

@@ -18,7 +18,8 @@ struct notice_reader {
     struct principal *principal;
     struct channel_lister lister;
     struct chat_reader reader;
-    size_t here_count; /* of the mentions of "@here" that were passed over */
+    size_t here_count;     /* of the mentions of "@here" that were passed over */
+    struct json_t *opened; /* loaded by the first notice_is_opened() */
 };
 
 /* `user_id` must outlive the reader. A failed open owes no close. Errors: ERR_NOT_FOUND (there is
@@ -32,7 +33,17 @@ int notice_choose_item(struct notice_reader *reader, const struct reader_state *
                        const struct inbox_item *item, enum inbox_reason *out);
 /* True if every message of the channel notifies the reader. */
 bool notice_wants_all(const struct channel_info *channel, const struct reader_state *state);
+/* As chat_find_push_message(), without the messages that the reader has opened. */
+int notice_find_message(struct notice_reader *reader, const struct channel_info *channel,
+                        uint64_t after, uint64_t end, uint64_t *out);
 bool notice_is_quiet(const struct account *account, uint64_t now_ms);
+
+/* ---- opened.c ---- */
+
+/* True if the reader has opened the message from the web UI's inbox. False after an error, since a
+ * needless notification is better than a lost one. */
+bool notice_is_opened(struct notice_reader *reader, const struct channel_info *channel,
+                      uint64_t sequence);
 
 /* ---- hours.c, zone.c ---- */
 

@@ -4,7 +4,6 @@
 #include "base/errors.h"
 #include "chat/messages/history.h"
 #include "chat/messages/records.h"
-#include "chat/push/push_queries.h"
 #include "dispatch/access/joined.h"
 
 #include <stdlib.h>
@@ -263,8 +262,7 @@ static int add_all(struct gathering *gathering, const struct channel_info *chann
     int rc = history_find_time(chat, channel, (int64_t)gathering->digest->until_ms + 1, &end);
     while (rc == 0 && end > after) {
         uint64_t found = 0;
-        rc = chat_find_push_message(chat, channel, after, end, gathering->person.reader.id,
-                                    PUSH_SCANNED_MAX, &found);
+        rc = notice_find_message(&gathering->person, channel, after, end, &found);
         rc = rc == 0 && found != 0 ? add_message(gathering, channel, found, INBOX_NO_ITEM) : rc;
         if (rc == ERR_FULL && seeks_authors(gathering->digest) &&
             gathering->surplus_count++ < ITEMS_MAX) {

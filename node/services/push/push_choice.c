@@ -108,8 +108,7 @@ static int find_message(struct search *search, struct channel_info *channel)
         uint64_t after = state->mark > wish->range.after ? state->mark : wish->range.after;
         uint64_t found = 0;
         after = search->sequence > after ? search->sequence : after;
-        rc = chat_find_push_message(search->chat, channel, after, wish->range.plain_end,
-                                    search->person.reader.id, PUSH_SCANNED_MAX, &found);
+        rc = notice_find_message(&search->person, channel, after, wish->range.plain_end, &found);
         search->sequence = found != 0 ? found : search->sequence;
         search->reason = found != 0 ? INBOX_NO_ITEM : search->reason;
     }

@@ -45,6 +45,25 @@ describe('missed messages', needsRelay(), () => {
     assert.deepEqual([mail.subject, wordsOf(mail)], ['You have a reminder [chat.example.com]', ['w-tea']]);
   });
 
+  test('a mention that was opened from the inbox is not mailed, though unread messages precede it', async () => {
+    const olga = await mailing.person('olga');
+    const ids = await Promise.all(Array.from({ length: 5 }, () => mailing.channel(olga)));
+    const [, all, moved, reused, other] = ids;
+    await olga.call('SetChannelSettings', { channelId: all, notify: 'ALL' });
+    const mail = await held(olga, async () => {
+      for (const [i, channelId] of ids.entries()) {
+        await mailing.send(channelId, `w-before${i}`);
+        await mailing.send(channelId, `@olga w-mention${i}`);
+        const { items: [{ message }] } = await olga.call('ListInbox', { limit: 1 });
+        const row = [channelId === other ? all : channelId, { [`o${message.sequence}`]: [Number(message.timestampUnixMs) - Number(channelId === reused)] }];
+        await olga.call('SetPreference', { key: `web.unread/${7 - i}`, value: JSON.stringify([null, [7, row[1]], ['\0', row[1]], row, ['', [1]]]) });
+      }
+      await olga.call('SetPreference', { key: 'web.unread/0', value: '['.repeat(4096) });
+      await mailing.call('MakeChannelPrivate', { channelId: moved });
+    });
+    assert.deepEqual(wordsOf(mail), ['w-before1', 'w-mention3', 'w-mention4']);
+  });
+
   test('one mail gathers what would notify and is still unread and readable, once the hours begin', async () => {
     const bob = await mailing.person('bob');
     const [open, all, muted, read, trashed, moved] = await Promise.all(Array.from({ length: 6 }, () => mailing.channel(bob)));
