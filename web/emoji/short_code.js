@@ -48,11 +48,14 @@ class ShortCode extends HTMLElement {
   /** @type {ReturnType<typeof known>} It outlasts the store's entry. */
   emoji;
   sinceMs = performance.now();
+  /** @type {Node[] | undefined} what it was made with, which may be in italics */
+  #text;
   #hasFailed = false; // the text stays during another attempt
 
   get name() { return this.dataset.emoji ?? ''; }
 
   connectedCallback() {
+    this.#text ??= [...this.childNodes];
     all.add(this);
     observer.observe(this);
     ask(this.name);
@@ -85,7 +88,9 @@ class ShortCode extends HTMLElement {
     this.classList.toggle('is-square', isPending || (Boolean(emoji?.url) && !this.#hasFailed));
     this.classList.toggle('is-standard', standard !== undefined);
     const src = image?.state === 'ready' && (reducedMotion.matches ? image.still : image.moving);
-    if (!src) setText(this, standard ?? code);
+    if (!emoji && this.#text?.length) {
+      if (this.firstChild !== this.#text[0]) this.replaceChildren(...this.#text);
+    } else if (!src) setText(this, standard ?? code);
     else if (this.querySelector('img')?.src !== src) this.replaceChildren(make('img', { src, alt: code, draggable: 'false' }));
   }
 }

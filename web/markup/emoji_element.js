@@ -13,20 +13,23 @@ export const customEmoji = { use: /** @type {((use: (module: CustomEmoji) => unk
 
 let isLoading = false;
 
-/** @type {(name: string) => HTMLElement} */
-function customElement(name) {
+/** @param {string} name Returns what a message shows if there is no such emoji. ":_word_:" is in italics. */
+const markedCode = (name) => (/^_(?!_).*[^_]_$/.test(name) ? [':', make('em', {}, name.slice(1, -1)), ':'] : [`:${name}:`]);
+
+/** @type {(name: string, text?: (HTMLElement | string)[]) => HTMLElement} */
+function customElement(name, text = [`:${name}:`]) {
   if (customEmoji.use && !isLoading) {
     isLoading = true;
     customEmoji.use(() => {});
     setTimeout(() => document.body.classList.add('is-emoji-late'), PENDING_MS);
   }
-  return make('short-code', { 'data-emoji': name }, `:${name}:`);
+  return make('short-code', { 'data-emoji': name }, ...text);
 }
 
 /** @type {(code: string) => HTMLElement} Programs send the codes of standard emoji too. */
 export function emojiElement(code) {
   const standard = catalog.get(code);
-  const element = standard ? make('span', {}, standard.text) : customElement(code);
+  const element = standard ? make('span', {}, standard.text) : customElement(code, markedCode(code));
   element.setAttribute('title', `:${code}:`);
   if (catalog.groups.size === 0 && !slices.emoji.get(code)) {
     catalog.load().then(() => { if (catalog.get(code)) element.replaceWith(emojiElement(code)); });
