@@ -29,8 +29,12 @@ const OTHER_BLOCK = /^(?:div|section|article|header|footer|main|aside|nav|addres
 const REOPENED = /<(\/?)(?=(?:[abisu]|big|code|em|font|nobr|small|strike|strong|tt)[\s/>])/gi;
 const MONOSPACE = /\bmono\b|monospace|courier|consolas|menlo|monaco/;
 
+/** @param {string} html Excel has bold and italics in its style sheet. Returns them by class. */
+const classStylesOf = (html) => new Map([...html.matchAll(/\.((?:xl|font)\d+)\s*\{([^{}]*)\}/g)]
+  .map(([, name, rules]) => [name, rules.match(/\bfont-(?:weight|style): ?\w{1,9}/g)?.slice(0, 2).join(';')]));
+
 /** @param {Element} element */
-const stylesOf = (element) => new Map((element.getAttribute('data-style') ?? '').toLowerCase().split(';')
+const stylesOf = (element, ofClass = '') => new Map(`${ofClass};${element.getAttribute('data-style') ?? ''}`.toLowerCase().split(';')
   .map((rule) => /** @type {[string, string]} */ (rule.split(':', 2).map((word) => word.trim()))));
 
 /** @param {string} html Styles and handlers are renamed, because the Content-Security-Policy would drop and report each. */
@@ -67,6 +71,7 @@ export class ClipboardHtml {
   hasProse = false;
   #document;
   #plain;
+  #classStyles;
   #units = 0;
   #breaks = 0;
   #layouts; // tables that only arrange a page
@@ -80,6 +85,7 @@ export class ClipboardHtml {
     if ((html.match(/<(?:[a-z]|\/(?:p|br)\b)/gi) ?? []).length > ELEMENTS_MAX) throw new RangeError('too many elements');
     this.#document = parsed(html);
     this.#plain = plain;
+    this.#classStyles = classStylesOf(html);
     this.#layouts = new Set([...this.#document.querySelectorAll('table')]
       .flatMap((table) => [table.parentElement?.closest('table'), table.matches('[role=presentation]') && table]).filter(Boolean));
     this.root = this.#make('div', this.#nested(this.#children(this.#document.body, { depth: 0 })));
@@ -121,13 +127,17 @@ export class ClipboardHtml {
   /** @type {(element: Element, outer: Look) => (Run | HTMLElement)[]} */
   #element(element, outer) {
     const name = element.localName;
-    const styles = stylesOf(element);
+    const styles = stylesOf(element, this.#classStyles.get(element.className));
     const mention = element.matches('x-a.reference') && element.getAttribute('data-mention');
     if (mention || element.matches(OWN_CONTROLS) || styles.get('mso-list') === 'ignore') {
       this.dropped += element.textContent;
       return mention ? this.#text(`@${mention}`, outer) : [];
     }
     if (element.matches(UNSEEN) || styles.get('display') === 'none') return [];
+    if (element.matches('li[aria-checked]:has(> img + p)')) { // Google Docs draws the box as a picture before the line
+      element.querySelector('img')?.remove();
+      element.querySelector('p')?.prepend(element.getAttribute('aria-checked') === 'true' ? '☑ ' : '☐ ');
+    }
     if (name === 'img') return this.#text(element.getAttribute('alt') ?? '', outer);
     if (element.matches('input[type=checkbox]')) return this.#text(element.hasAttribute('checked') ? '☑ ' : '☐ ', outer);
     if (name === 'pre') return [this.#code(element)];

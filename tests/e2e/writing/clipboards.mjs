@@ -25,6 +25,11 @@ export const CLIPBOARDS = {
     plain: 'Agenda\nRead the draft by Friday\n\nold\none\ninner\ntwo\n',
     box: '## Agenda\nRead [the draft](https://docs.example/d?a=1&b=2) **by Friday**\n\n~~old~~\n1. one\n    - inner\n2. two',
   },
+  docsChecklist: {
+    html: `<ul>${[true, false].map((isDone) => `<li role="checkbox" aria-checked="${isDone}"><img alt="${isDone ? '' : 'un'}checked" aria-roledescription="checkbox">${line(span('Pack'))}</li>`).join('')}</ul>`,
+    plain: 'Pack\nPack',
+    box: '- ☑ Pack\n- ☐ Pack',
+  },
   sheets: {
     ...figures,
     html: `<google-sheets-html-origin><style type="text/css"><!--td {border: 1px solid #cccccc;}--></style><table dir="ltr" data-sheets-root="1"><colgroup><col width="100"/></colgroup><tbody>${
@@ -40,6 +45,11 @@ export const CLIPBOARDS = {
   quotedTabs: excel,
   excel: { ...excel, hasImage: true, html: office(`<table border=0><!--StartFragment-->${excelRows}<!--EndFragment--></table>`) },
   excelFragment: { ...excel, html: excelRows },
+  excelClasses: {
+    html: office('<style><!--.xl66\r\n\t{color:red;\r\n\tfont-weight:700;}\r\n.font5\r\n\t{font-weight:400;font-style:italic;}--></style><table><tr><td class=xl66>Sum <font class="font5">net</font></td><td>9</td></tr></table>'),
+    plain: 'Sum net\t9\r\n',
+    box: '| **Sum** _net_ | 9 |\n| --- | --- |\n',
+  },
   oneCell: { html: office('<table><tr><td>12</td></tr></table>'), plain: '12\r\n', hasImage: true },
   word: {
     html: office(`<p class=MsoNormal>Ask\r\n<a href="mailto:ann@example.com">Ann</a> <i>now</i><o:p></o:p></p>\r\n${wordItem(1, '1.', 'Pay')}${wordItem(2, 'o', 'Cash')}${wordItem(2, 'b.', 'Card')}`),
