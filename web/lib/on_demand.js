@@ -4,6 +4,7 @@ import { make, part } from './dom.js';
 import { imported, preload } from './download.js';
 
 const NOTE_AFTER_MS = 1000;
+const TOUCH_LOADS_MAX = 3; // at once: over HTTP/1.1, the part that the first tap asks for would queue behind all others
 
 /** @type {(() => Promise<unknown>)[]} */
 const loaders = [];
@@ -64,13 +65,17 @@ export function onDemand(load, { sheet = [], isOptional = false } = {}) {
   };
 }
 
-export function loadAll() { for (const load of loaders) load(); }
+export function loadAll(loadsMax = loaders.length) {
+  const waiting = [...loaders];
+  const next = () => { waiting.shift()?.().then(next); };
+  for (let i = 0; i < loadsMax; i += 1) next();
+}
 
 export function loadAllWhenActive() {
   const done = new AbortController();
-  const begin = () => {
+  const begin = (/** @type {Event & {pointerType?: string}} */ { pointerType }) => {
     done.abort();
-    loadAll();
+    loadAll(pointerType === 'touch' ? TOUCH_LOADS_MAX : undefined);
   };
   for (const event of ['pointermove', 'pointerdown', 'keydown']) document.addEventListener(event, begin, { capture: true, signal: done.signal });
 }
