@@ -17,7 +17,7 @@ const OWN_MAX = 100; // messages of a channel
 const DISMISSED_MAX = 500; // private answers of a channel: as many as can be shown
 const NODES_MAX = 16;
 const STORAGES = ['localStorage', 'sessionStorage'];
-const OF_CLUSTER = ['read', 'baselines', 'own', 'places', 'unreadMarks', 'seenReplies', 'dismissed', 'channel']; // keys that are meaningless in another one
+const OF_CLUSTER = ['read', 'baselines', 'own', 'places', 'unreadMarks', 'seenReplies', 'dismissed', 'overrideWrites', 'channel']; // keys that are meaningless in another one
 const BY_CHANNEL = ['read', 'baselines', 'own', 'places', 'unreadMarks', 'seenReplies', 'dismissed', 'muted']; // keys of maps
 
 // Keys that say nothing about a user, and those of session.js.
@@ -113,7 +113,7 @@ function joinedWork(older, newer) {
   const threads = new Map(older.threads);
   for (const [sequence, text] of newer.threads) threads.set(sequence, joinedDrafts(threads.get(sequence) ?? '', text));
   const edits = older.edits.filter(({ sequence }) => !newer.edits.some((edit) => edit.sequence === sequence));
-  return { ...newer, threads: [...threads], edits: [...edits, ...newer.edits] };
+  return { ...newer, ...older.sendTimes && { sendTimes: { ...older.sendTimes, ...newer.sendTimes } }, threads: [...threads], edits: [...edits, ...newer.edits] };
 }
 
 // Maps by channel. The sign before the id keeps an id such as 7 or __proto__ an ordinary key, and
@@ -426,6 +426,11 @@ export const memory = {
   get actions() { return read('localStorage', ofSubject('actions'), []); },
 
   set actions(all) { write('localStorage', ofSubject('actions'), all.length > 0 ? all : undefined); },
+
+  // See unread/override_writes.js.
+  get overrideWrites() { return read('localStorage', 'overrideWrites', []); },
+
+  set overrideWrites(all) { write('localStorage', 'overrideWrites', all.length > 0 ? all : undefined); },
 
   // See shell/held_notices.js.
   get heldCalls() { return read('localStorage', ofSubject('heldCalls'), []); },

@@ -49,8 +49,9 @@ function question({ unread, totals }) {
  * @param {Map<string, Mark>} marks of the sidebar's channels
  * @param {Item[]} items that were cleared
  * @param {number} quietSinceMs for a channel without any
+ * @param {import('../store/overrides.js').Entry[]} entries from before. Without the new marks, a check would remove the opened ones.
  */
-function restore({ channels, attention }, marks, items, quietSinceMs) {
+function restore({ channels, attention }, marks, items, quietSinceMs, entries) {
   if (!attention.isOn) {
     memory.keepUnreadMarks(marks);
     for (const channelId of marks.keys()) channels.recount(channelId);
@@ -60,6 +61,7 @@ function restore({ channels, attention }, marks, items, quietSinceMs) {
   session.overridden = places.flat().map((item) => ({ ...item, isRead: item.isRead || !actions.get('readInbox', '') })); // until the next check
   const sinceIn = (/** @type {string} */ channelId) => places.find(([item]) => item.channelId === channelId && !item.root)?.[0].unixMs ?? quietSinceMs;
   overrides.change([
+    ...entries,
     ...places.map((place) => markEntry(place[0].channelId, place[0].root, markOf(place))),
     ...[...marks].map(([channelId, mark]) => markEntry(channelId, 0, { ...mark, sinceMs: quietSinceMs && sinceIn(channelId) })),
   ]);
@@ -90,8 +92,7 @@ export async function askToReadAll(parts) {
     sidebar.tell('');
     const isWaiting = actions.get('readInbox', '') && cleared.length === overridden.length;
     if (isWaiting) attention.attempt('That was not undone', () => actions.submit('readInbox', '', { untilMs: 0, ends: [], newestMs: 0 }));
-    overrides.change(entries);
-    restore(parts, marks, cleared, known?.isWhole ? untilMs : 0);
+    restore(parts, marks, cleared, known?.isWhole ? untilMs : 0, entries);
   });
   part('sidebar-undo').focus();
   return true;

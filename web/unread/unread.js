@@ -45,8 +45,8 @@ export function startUnread(parts) {
     const entries = [...new Map([...waiting(), ...news].map((entry) => [slotOf(entry), entry])).values()];
     if (news.length > 0) actions.submit('overrides', '', { entries }).catch((error) => sidebar.tell(`That was not stored: ${explain(error)}.`));
   };
-  afterChange(() => slices.preferences.version, () => {
-    const lost = takeLost();
+  afterChange(() => [slices.preferences.version, tab.hasPreferences, tab.accountPolls], async () => {
+    const lost = tab.hasPreferences ? await takeLost(parts.client).catch(() => []) : []; // the next poll tries again
     if (lost.length > 0) overrides.change([...lost, ...waiting()]);
   });
   afterChange(() => tab.repeatedRows, paced(() => attention.loadPreferences().catch(() => {})));

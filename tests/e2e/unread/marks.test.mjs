@@ -5,6 +5,7 @@ import { after, before, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
 import { assertNoComplaints, launch, WITHOUT_WORKER } from '../lib/browser.mjs';
 import { RETRY, see } from '../lib/office.mjs';
+import { readAll } from '../lib/sidebar.mjs';
 import { SETUP_CODE, Team, join } from '../lib/team.mjs';
 
 let browser;
@@ -32,7 +33,7 @@ before(async () => {
   [browser, team] = await Promise.all([launch(), Team.start(1)]);
   ann = await team.register(SETUP_CODE, 'ann');
   bob = await team.register((await ann.call('CreateInvite', { roles: ['member'] }, RETRY)).code, 'bob');
-  const joined = ['home', 'raced', 'plans', 'busy'];
+  const joined = ['home', 'raced', 'closed', 'plans', 'busy'];
   await Promise.all([...joined, 'far'].map((channelId) => ann.call('CreateChannel', { channelId }, RETRY)));
   await join([ann, bob], ...joined);
   await say('home', 'hello');
@@ -57,6 +58,17 @@ test('a mark that another device has written over comes back, and one that it ha
   await write([['', [...stamps, stamps.at(-1) + 1]]]);
   await page.locator('.has-unread').waitFor({ state: 'detached' });
   assert.equal(await preferenceOf('raced'), undefined);
+});
+
+test('a mark that is written over after its tab has closed comes back with the next visit', async () => {
+  const { key } = await markUnread('closed');
+  await page.waitForFunction(() => !Object.keys(localStorage).some((name) => name.endsWith('/actions')));
+  await page.goto('about:blank');
+  await bob.call('SetPreference', { key, value: '[["",[0]]]' }, RETRY);
+  await page.goto(`${team.url}#home`);
+  await until('the repeated write', () => preferenceOf('closed'));
+  await go('closed');
+  await until('its removal', async () => !await preferenceOf('closed'));
 });
 
 test('a mark follows a channel that is made private, and goes with the access, even while the channel is open', async () => {
@@ -92,6 +104,21 @@ test("the cluster's mark passes the opened mentions that nothing unseen precedes
   for (const text of ['third', 'second', 'first']) await readCard(text);
   await inboxHas(1);
   assert.equal((await bob.call('ListUnread', {})).rows.find(({ channelId }) => channelId === 'busy').unread, '2');
+});
+
+test('an undo of "Mark all as read" stores the opened mentions with the marks, or another device would remove them', async () => {
+  await readAll(page);
+  await until('no override', async () => !await preferenceOf('busy'));
+  await page.evaluate(() => {
+    const { send } = WebSocket.prototype;
+    WebSocket.prototype.send = function record(frame) {
+      if (/SetPreference.*busy/.test(frame)) window.firstWrite ??= frame;
+      send.call(this, frame);
+    };
+  });
+  await page.click('#sidebar-undo');
+  const frame = await until('the write', () => page.evaluate(() => window.firstWrite));
+  for (const field of [/"o4/, /"u0/]) assert.match(frame, field);
 });
 
 test('an inbox beyond the limit of its count still counts down', async () => {
