@@ -101,6 +101,7 @@ export class Timeline extends EventTarget {
   #isReady = false;
   #isAtBottom = true;
   #hasAsideBelow = false; // one has arrived since the user was at the end
+  #settledHeight = 0;
   #settledTop = 0; // where the region was scrolled to when it was last looked at
   #anchor = null; // {element, offset, width}: the first row in view at that time
   #isLoading = { older: false, newer: false };
@@ -828,7 +829,10 @@ export class Timeline extends EventTarget {
   // page has followed them.
   #scrolled() {
     if (!this.#isReady) return;
-    const isUp = this.#region.scrollTop < this.#settledTop - 1 && this.#distanceToBottom >= 1;
+    const { scrollTop, clientHeight } = this.#region;
+    // The browser itself scrolls up when the message box shrinks, and a note may have taken that space since.
+    const slack = clientHeight === this.#settledHeight ? 1 : window.innerHeight - this.#settledHeight;
+    const isUp = scrollTop < this.#settledTop - slack && this.#distanceToBottom >= 1;
     if (!this.#isAtBottom || isUp) this.#isAtBottom = this.#reachesEnd && this.#distanceToBottom < BOTTOM_PX;
     this.scheduleSettle();
   }
@@ -850,6 +854,7 @@ export class Timeline extends EventTarget {
     if (this.#isAtBottom) this.#region.scrollTop = this.#region.scrollHeight;
     this.#markRead();
     this.#settledTop = this.#region.scrollTop;
+    this.#settledHeight = this.#region.clientHeight;
     const { element } = this.#items[this.#indexAt(this.#settledTop)] ?? {};
     this.#anchor = element && { element, offset: this.#offsetOf(element), width: this.#region.clientWidth };
     if (this.#region.scrollTop < NEAR_PX && this.#range.first > this.firstKept) this.#loadMore('older');
