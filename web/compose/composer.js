@@ -205,7 +205,7 @@ export class Composer {
       this.insert(toTyped(text));
       if (sendUnixMs) this.#drafts.sendUnixMs = sendUnixMs;
     }
-    for (const upload of this.#files.of({ uploads })) upload.update({ ...this.place, clusterId: this.#memory.clusterId });
+    for (const upload of this.#files.of({ uploads })) upload.update({ ...this.place, sendUnixMs, clusterId: this.#memory.clusterId });
     this.#status.notify(files.length > 0 ? `Attach again: ${files.map(({ name }) => name).join(', ')}` : '');
   }
 
@@ -213,7 +213,7 @@ export class Composer {
   offerRewrite(entry, copies) {
     this.#status.notify(`The unsent ${entry.uploads ? 'message' : 'text'} was discarded.`, ['Undo', async () => {
       this.rewrite(entry);
-      this.#uploads.add(this.place, await copies);
+      this.#uploads.add({ ...this.place, sendUnixMs: entry.sendUnixMs }, await copies);
     }]);
   }
 
@@ -275,7 +275,7 @@ export class Composer {
       post: (text) => {
         const post = () => this.#post(place, draft, outgoing(text));
         if (askTime) this.#postLater({ ...place }, draft, outgoing(text), askTime);
-        else if (!this.#isAt(place) || !this.#drafts.sendUnixMs) post();
+        else if (!this.#isAt(place) || !this.#sendUnixMs) post();
         else this.#status.ask('This message was meant for later.', ['Choose a time', () => byId('later-button').click()], ['Send now', post]);
       },
       clear: () => this.#clear(place, draft),
@@ -310,7 +310,7 @@ export class Composer {
   async #postLater(place, draft, text, askTime) {
     if (!this.#uploads.check()) return;
     this.#entered.add(place);
-    const sendUnixMs = await askTime(this.#drafts?.sendUnixMs).finally(() => this.#entered.delete(place));
+    const sendUnixMs = await askTime(this.#sendUnixMs).finally(() => this.#entered.delete(place));
     if (!sendUnixMs) return;
     if (this.#isAt(place) && this.#drafts.text === draft) this.#post(place, draft, text, sendUnixMs);
     else this.tell(place, 'Your message was not scheduled, because its text or conversation changed in the meantime.');
@@ -337,6 +337,8 @@ export class Composer {
   }
 
   #isAt({ channelId, thread }) { return channelId === this.#channelId && thread === this.place.thread; }
+
+  get #sendUnixMs() { return this.#drafts?.sendUnixMs || this.#files.sendTimeAt(this.place) || 0; }
 
   get #targetSequence() { return this.#drafts.thread || (this.#drafts.replyTo?.sequence ?? 0); }
 

@@ -12,7 +12,7 @@
  * @property {[sequence: number, text: string][]} threads
  * @property {Record<number, number>} [sendTimes] by thread, of the drafts that came back from a failed scheduling
  */
-/** @typedef {{thread: number, text: string, edit?: Edit, replyTo?: Target | null}} Entry one draft; `thread` is 0 outside threads */
+/** @typedef {{thread: number, text: string, edit?: Edit, replyTo?: Target | null, sendUnixMs?: number}} Entry one draft; `thread` is 0 outside threads */
 /** @typedef {Pick<typeof import('../lib/memory.js').memory, 'clusterId' | 'draftIn' | 'setDraftIn' | 'workIn' | 'setWorkIn'>} Memory */
 
 export const EDITS_MAX = 10;
@@ -54,8 +54,9 @@ export class Drafts {
    */
   static entriesIn({ clusterId, draftIn, workIn }, channelId) {
     const drafts = new Drafts({ clusterId, draftIn, workIn, setDraftIn() {}, setWorkIn() {} }, channelId);
-    const { replyTo, edits, threads } = drafts.#work;
-    return [{ thread: 0, text: drafts.#draft, replyTo }, ...threads.map(([thread, text]) => ({ thread, text })),
+    const { replyTo, edits, threads, sendTimes } = drafts.#work;
+    const timeOf = (/** @type {number} */ thread) => (sendTimes?.[thread] ? { sendUnixMs: sendTimes[thread] } : {});
+    return [{ thread: 0, text: drafts.#draft, replyTo, ...timeOf(0) }, ...threads.map(([thread, text]) => ({ thread, text, ...timeOf(thread) })),
       ...edits.filter(({ text, original }) => text !== original).map((edit) => ({ thread: 0, text: edit.text, edit }))];
   }
 
@@ -70,7 +71,7 @@ export class Drafts {
   adoptThreads() {
     const stored = Drafts.entriesIn(this.#memory, this.#channelId).filter(({ thread }) => thread && thread !== this.#thread);
     this.#work.threads = this.#work.threads.filter(([thread]) => thread === this.#thread);
-    for (const { thread, text } of stored) this.#write(thread, text);
+    for (const { thread, text, sendUnixMs } of stored) this.#write(thread, text, sendUnixMs);
     this.#kept.threads = this.#work.threads;
   }
 
@@ -87,12 +88,12 @@ export class Drafts {
   }
 
   /** @param {Entry} entry is put before what was written there since. An edit that has no room becomes the channel's draft. */
-  restore({ thread, text, edit, replyTo = null }) {
+  restore({ thread, text, edit, sendUnixMs, replyTo = null }) {
     const { edits } = this.#work;
     const present = this.textIn(thread);
     this.#work.replyTo ??= replyTo;
     if (edit && !this.has(edit.sequence) && edits.length < EDITS_MAX) edits.push(edit);
-    else if (!(edit && edits.some((own) => own.text === text)) && !present.startsWith(text)) this.#write(thread, [text, present].filter(Boolean).join('\n'));
+    else if (!(edit && edits.some((own) => own.text === text)) && !present.startsWith(text)) this.#write(thread, [text, present].filter(Boolean).join('\n'), sendUnixMs);
     this.#keep();
   }
 
@@ -138,8 +139,9 @@ export class Drafts {
     this.#keep();
   }
 
-  /** @type {(thread: number, text: string) => void} */
-  #write(thread, text) {
+  /** @type {(thread: number, text: string, sendUnixMs?: number) => void} */
+  #write(thread, text, sendUnixMs) {
+    if (sendUnixMs) this.#work.sendTimes = { ...this.#work.sendTimes, [thread]: sendUnixMs };
     if (text === '') delete this.#work.sendTimes?.[thread];
     if (thread) {
       const threads = this.#work.threads.filter(([sequence]) => sequence !== thread);

@@ -96,6 +96,9 @@ export class UnsentFiles extends EventTarget {
     return this.drafts.filter(({ record }) => record.channelId === channelId && (record.clusterId === this.#memory.clusterId ? record.thread : 0) === thread);
   }
 
+  /** @param {Place} place When its files were meant to be sent. */
+  sendTimeAt(place) { return this.at(place).find(({ record }) => record.sendUnixMs)?.record.sendUnixMs; }
+
   /** @param {{uploads?: {id: string}[]}} entry of the outbox */
   of({ uploads = [] }) { return uploads.flatMap(({ id }) => this.#uploads.get(id) ?? []); }
 
@@ -107,14 +110,14 @@ export class UnsentFiles extends EventTarget {
 
   /**
    * Resolves to whether the browser has stored it.
-   * @param {Place} place
+   * @param {Place & {sendUnixMs?: number}} place
    * @param {File} file
    */
-  async add({ channelId, thread }, file) {
+  async add({ channelId, thread, sendUnixMs }, file) {
     const { subject, name: authorId, clusterId } = this.#memory;
     const order = Math.max(Date.now(), (this.#all.at(-1)?.record.order ?? 0) + 1);
     const upload = this.adopt({
-      id: `file/${newClientMessageId()}`, name: file.name, contentType: file.type, size: file.size, subject, authorId, clusterId, channelId, thread, order,
+      id: `file/${newClientMessageId()}`, name: file.name, contentType: file.type, size: file.size, subject, authorId, clusterId, channelId, thread, order, sendUnixMs,
     });
     const kept = upload.take(file);
     if (!isProvisional(channelId) && this.hasSlotsFor([upload], EARLY_MAX)) upload.start();

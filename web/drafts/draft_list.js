@@ -61,8 +61,8 @@ export class DraftList {
   }
 
   /** @type {(draft: Text, verb: 'discard' | 'restore') => void} A discarded text goes in every tab. */
-  change({ channelId, thread, text, edit, replyTo }, verb) {
-    const draft = { channelId, thread, text, edit, replyTo };
+  change({ channelId, thread, text, edit, replyTo, sendUnixMs }, verb) {
+    const draft = { channelId, thread, text, edit, replyTo, sendUnixMs };
     this.#change(draft, verb);
     if (verb === 'discard') this.#tabs.postMessage({ owner: tab.name, draft });
   }

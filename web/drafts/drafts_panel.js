@@ -190,6 +190,7 @@ export class DraftsPanel {
     const files = await copiesOf(draft.uploads);
     const now = this.#drafts.all.find((other) => keyOf(other) === keyOf(draft));
     if (!now) return;
+    if (!now.edit) now.sendUnixMs ??= this.#parts.outbox.files.sendTimeAt(now);
     this.#parts.outbox.files.remove(draft.uploads.filter((upload) => now.uploads.includes(upload)));
     this.#drafts.change(now, 'discard');
     this.#discarded = [...this.#discarded, { draft: now, files }].slice(-UNDO_MAX);

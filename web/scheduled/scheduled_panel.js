@@ -21,6 +21,7 @@ import { fullText } from './zoned_time.js';
 
 const CANCELLED_MAX = 10;
 const EXCERPT_MAX = 300; // characters
+const SETTLE_MS = 1000; // a tap that was aimed before a row moved has ended by then
 const COPY_MS = 10000; // for which its files may delay a cancellation
 
 /** @type {Record<string, string>} */
@@ -44,6 +45,9 @@ function noteOf({ failure, isQueued, copies, mayBeSent }) {
   return failure ? FAILURES[failure] ?? 'It was not sent.' : '';
 }
 
+/** @param {Element} row */
+const edgeOf = (row) => Math.round(row.getBoundingClientRect().bottom);
+
 export class ScheduledPanel {
   #scheduler;
   isOpen = signal(false);
@@ -52,6 +56,7 @@ export class ScheduledPanel {
   #busyIds = new Set();
   /** @type {Map<string, HTMLElement>} by all that a row shows, so that an unchanged one keeps its focus */
   #rows = new Map();
+  #settleTimer = 0;
   #list = make('ul', { id: 'scheduled-list' });
   #state = make('p', { class: 'panel-status', role: 'status' });
   #outcome = make('span', { role: 'status', id: 'scheduled-outcome' });
@@ -101,6 +106,7 @@ export class ScheduledPanel {
     /** @type {Item[]} */
     const all = this.isOpen.value ? [...list.items, ...this.cancelled.value] : [];
     const items = [...new Map(all.map((item) => [item.id, item])).values()].sort((a, b) => a.unixMs - b.unixMs || a.id.localeCompare(b.id));
+    const edges = new Map([...this.#rows.values()].map((row) => [row, edgeOf(row)]));
     this.#rows = new Map(items.map((item) => {
       const name = item.isReminder ? 'Reminder' : channels.nameOf(item.message.channelId);
       const look = JSON.stringify([item.id, item.message.channelId, name, noteOf(item)]);
@@ -113,6 +119,15 @@ export class ScheduledPanel {
     const empty = list.isLoaded && rows.length === 0 ? 'Nothing is scheduled. Choose “Schedule for later” beside Send, or type /remind.' : '';
     const problem = tab.isConnected ? list.error.value && describe(list.error.value) : WAITING;
     setText(this.#state, this.isOpen.value ? problem || empty : '');
+    if (edges.size > 0) this.#settle(rows.filter((row) => edges.get(row) !== edgeOf(row)));
+  }
+
+  /** @param {HTMLElement[]} moved Their buttons take no tap for a moment, because “Send now” cannot be undone. */
+  #settle(moved) {
+    if (moved.length === 0) return;
+    for (const row of moved) row.classList.add('has-moved');
+    clearTimeout(this.#settleTimer);
+    this.#settleTimer = window.setTimeout(() => { for (const row of this.#rows.values()) row.classList.remove('has-moved'); }, SETTLE_MS);
   }
 
   /** @type {(item: Item, name: string) => HTMLElement} */

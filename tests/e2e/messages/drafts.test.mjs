@@ -98,6 +98,17 @@ test('the usual short codes are known, and replaced outside code and addresses',
   assert.deepEqual(['tada', ':+1:', 'flag germ', 'cote d'].map((query) => catalog.search(query)[0].text), ['🎉', '👍', '🇩🇪', '🇨🇮']);
 });
 
+test('a discarded draft comes back with the time that it was meant for', () => {
+  for (const thread of [0, 7]) {
+    const memory = fakeMemory();
+    const drafts = Object.assign(new Drafts(memory, 'general'), { thread, text: 'later', sendUnixMs: 5 });
+    const entry = Drafts.entriesIn(memory, 'general').at(-1);
+    drafts.discard(entry);
+    drafts.restore(entry);
+    assert.equal(drafts.reloaded().sendUnixMs, 5);
+  }
+});
+
 test('a draft keeps the time that it was meant for until it is sent', () => {
   for (const thread of [0, 7]) {
     const drafts = Object.assign(new Drafts(fakeMemory(), 'general'), { thread, text: 'later', sendUnixMs: 5 }).reloaded();

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, test } from 'node:test';
 import { LAPTOP, PHONE } from '../lib/demo.mjs';
-import { RETRY, office, press, see } from '../lib/office.mjs';
+import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
 import { checkScreen } from '../lib/screens.mjs';
 
 const scene = office();
@@ -145,4 +145,61 @@ test('nothing is lost or doubled by an outage, a lost response or an old node', 
   await offline(() => enter(page, '/remind me in 1 hour to upgrade', 'Send'));
   await page.click('#drafts-button');
   await see(page, '#drafts-list', '/remind upgrade');
+});
+
+test('files without a text keep their time through a reload and an undo', async () => {
+  await scene.channel('aside');
+  const page = await scene.open(scene.ann, '#general', { viewport: LAPTOP });
+  await interceptCalls(page, ({ id, method }, socket) => {
+    if (method === 'ScheduleMessage') socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { code: -32601, message: 'no such method' } }));
+    return method === 'ScheduleMessage';
+  });
+  await see(page, '#later-button');
+  await page.setInputFiles('#attach-input', FILE);
+  await enter(page, '', 'Schedule for later', 'Schedule');
+  await press(page, 'Edit', '#outbox');
+  await see(page, '#composer', FILE.name);
+  await page.goto(`${scene.team.url}#aside`);
+  await see(page, '#drafts-button');
+  await page.reload();
+  await page.click('#drafts-button');
+  for (const name of ['Discard', 'Undo']) await press(page, name);
+  await page.click('#drafts-list a');
+  await press(page, 'Send');
+  await see(page, '#composer-notice', 'meant for later');
+});
+
+test('a row that has just moved takes no tap', async () => {
+  for (const hours of [1, 2]) await scene.ann.call('ScheduleMessage', { message: { channelId: 'general', text: `in ${hours}` }, sendUnixMs: Date.now() + hours * 3600000 }, RETRY);
+  const page = await scene.open(scene.ann, '#general', { viewport: PHONE, hasTouch: true });
+  await page.click('#scheduled-hint');
+  const hit = await page.getByRole('button', { name: 'Send now' }).first().evaluate((button) => new Promise((done) => {
+    const { x, y, width, height } = button.getBoundingClientRect();
+    const list = button.closest('ul');
+    new MutationObserver(() => list.children.length === 1 && done(document.elementFromPoint(x + width / 2, y + height / 2).className)).observe(list, { childList: true });
+    button.click();
+  }));
+  assert.equal(hit, 'draft-actions');
+  await press(page, 'Cancel', '#scheduled-list');
+  await see(page, '#scheduled-outcome', 'It is cancelled.');
+});
+
+test('the messages stay at their end when the box shrinks and a note appears in the same frame', async () => {
+  await scene.bob.send({ channelId: 'general', text: 'tall\n'.repeat(15) });
+  const page = await scene.open(scene.bob, '#general', { viewport: { ...PHONE, height: 400 } });
+  await enter(page, 'the end', 'Send');
+  await see(page, '#messages', 'the end');
+  const gap = await page.evaluate(async () => {
+    const [{ style }, timeline] = ['compose', 'timeline'].map((id) => document.getElementById(id));
+    const measure = () => timeline.scrollHeight - timeline.scrollTop - timeline.clientHeight;
+    for (const heights of [[30], [0, 120]]) {
+      for (const height of heights) {
+        style.marginTop = `${height}px`;
+        measure();
+      }
+      for (let frames = 0; frames < 4; frames += 1) await new Promise(requestAnimationFrame);
+    }
+    return measure();
+  });
+  assert.ok(gap < 2, `${gap} px`);
 });
