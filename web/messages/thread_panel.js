@@ -52,6 +52,7 @@ export class ThreadPanel {
   #composer;
   #attention;
   #isAtBottom = false;
+  #height = 0; // of the scroller, at its last resize
   #isKept = false; // the thread is from the offline copy, which lacks its read mark
   #hasGap = false; // the timeline has restarted, so replies may be missing
   #reply = 0; // the one that the address names
@@ -130,9 +131,14 @@ export class ThreadPanel {
       if (messageBox.isBesideThread) this.#takeBox();
     });
     timeline.addEventListener('reply', () => this.#write());
-    new ResizeObserver(() => this.#stayAtBottom()).observe(this.#content);
+    const observer = new ResizeObserver(() => {
+      this.#height = this.#scroller.clientHeight;
+      this.#stayAtBottom();
+    });
+    for (const element of [this.#content, this.#scroller]) observer.observe(element);
     this.#scroller.addEventListener('scroll', () => {
-      this.#measure();
+      // When the message box changes its height, the browser scrolls and not the user.
+      if (!this.#isAtBottom || this.#scroller.clientHeight === this.#height) this.#measure();
       this.#markRead();
     }, { passive: true });
     this.#scroller.addEventListener('keydown', (/** @type {KeyboardEvent} */ event) => this.#pressed(event));

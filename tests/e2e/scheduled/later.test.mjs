@@ -185,12 +185,12 @@ test('a row that has just moved takes no tap', async () => {
 });
 
 test('the messages stay at their end when the box shrinks and a note appears in the same frame', async () => {
-  await scene.bob.send({ channelId: 'general', text: 'tall\n'.repeat(15) });
+  const { sequence } = await scene.bob.send({ channelId: 'general', text: 'tall\n'.repeat(15) });
   const page = await scene.open(scene.bob, '#general', { viewport: { ...PHONE, height: 400 } });
   await enter(page, 'the end', 'Send');
   await see(page, '#messages', 'the end');
-  const gap = await page.evaluate(async () => {
-    const [{ style }, timeline] = ['compose', 'timeline'].map((id) => document.getElementById(id));
+  const gapIn = (scrollerId) => page.evaluate(async (own) => {
+    const [{ style }, timeline] = ['compose', own].map((id) => document.getElementById(id));
     const measure = () => timeline.scrollHeight - timeline.scrollTop - timeline.clientHeight;
     for (const heights of [[30], [0, 120]]) {
       for (const height of heights) {
@@ -199,7 +199,15 @@ test('the messages stay at their end when the box shrinks and a note appears in 
       }
       for (let frames = 0; frames < 4; frames += 1) await new Promise(requestAnimationFrame);
     }
-    return measure();
-  });
-  assert.ok(gap < 2, `${gap} px`);
+    const gap = measure();
+    style.marginTop = '';
+    return gap;
+  }, scrollerId);
+  assert.ok(await gapIn('timeline') < 2);
+  await page.goto(`${scene.team.url}#general/${sequence}/thread`);
+  await see(page, '#thread-panel #composer-text');
+  await enter(page, 'a reply', 'Send');
+  await see(page, '#thread', 'a reply');
+  await gone(page, '#outbox .message');
+  assert.ok(await gapIn('thread') < 2);
 });
