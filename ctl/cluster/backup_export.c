@@ -4,6 +4,7 @@
 #include "backup/contents.h"
 #include "base/errors.h"
 #include "base/unconst.h"
+#include "chat/apps/extras.h"
 #include "chat/channels/conversation.h"
 #include "cli/complain.h"
 #include "cli/field.h"
@@ -13,7 +14,6 @@
 #include "cluster/backup_names.h"
 #include "cluster/backup_records.h"
 #include "raftogram/v1/messaging.pb-c.h"
-#include "store/message_extras.h"
 #include "json/json.h"
 
 #include <errno.h>

@@ -68,7 +68,7 @@ ONLY_HEADERS = {
     ("tls", "auth"): {"node/auth/pem_file.h", "node/auth/secret_file.h"},
     ("ctl", "auth"): {"node/auth/token.h", "node/auth/pem_file.h", "node/auth/secret_file.h"},
     ("ctl", "chat"): {"node/chat/channels/conversation.h", "node/chat/files/file.h", "node/chat/files/bucket.h",
-                      "node/chat/emoji/emoji.h", "node/chat/guests/guest.h",
+                      "node/chat/apps/extras.h", "node/chat/emoji/emoji.h", "node/chat/guests/guest.h",
                       "node/chat/hooks/hook.h", "node/chat/attention/attention.h", "node/chat/messages/records.h",
                       "node/chat/records/checker.h", "node/chat/records/record_types.h"},
     ("peer", "raft"): {"node/raft/raft.h"},

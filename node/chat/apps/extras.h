@@ -3,6 +3,7 @@
 #define RAFTOGRAM_CHAT_EXTRAS_H
 
 #include "chat/command.h"
+#include "store/message_extras.h"
 
 /* These are Slack's limits. */
 #define BUTTON_ACTION_ID_CHARACTERS_MAX 255

@@ -2,7 +2,7 @@
 #include "dispatch/subscriptions/extras_rows.h"
 
 #include "base/unconst.h"
-#include "store/message_extras.h"
+#include "chat/apps/extras.h"
 
 size_t extras_rows_size(const struct message_extras *extras)
 {

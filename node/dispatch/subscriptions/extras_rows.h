@@ -2,9 +2,9 @@
 #ifndef RAFTOGRAM_DISPATCH_EXTRAS_ROWS_H
 #define RAFTOGRAM_DISPATCH_EXTRAS_ROWS_H
 
+#include "chat/apps/extras.h"
 #include "chat/command.h"
 #include "raftogram/v1/messaging.pb-c.h"
-#include "store/message_extras.h"
 
 size_t extras_rows_size(const struct message_extras *extras);
 /* `space` has extras_rows_size() bytes. The texts stay views. */

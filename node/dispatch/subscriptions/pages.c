@@ -1,10 +1,10 @@
 /* Pages: stored messages as protobuf-c messages, and their encodings, which all readers share. */
 #include "base/check.h"
 #include "base/unconst.h"
+#include "chat/apps/extras.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/subscriptions/extras_rows.h"
 #include "dispatch/subscriptions/file_rows.h"
-#include "store/message_extras.h"
 #include "json/json.h"
 
 #include <assert.h>

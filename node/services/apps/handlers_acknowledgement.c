@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/errors.h"
 #include "chat/accounts/account.h"
+#include "chat/apps/extras.h"
 #include "chat/messages/content.h"
 #include "chat/messages/records.h"
 #include "chat/records/record_queries.h"
@@ -10,7 +11,6 @@
 #include "dispatch/handler.h"
 #include "driver/requests/clocks.h"
 #include "services/apps/apps.h"
-#include "store/message_extras.h"
 
 /* Errors: also ERR_NOT_FOUND, unless that message is an interaction of this person. Nobody can thus
  * ask how far another person has read. */

@@ -3,8 +3,8 @@
 #include "services/blocks/versions.h"
 
 #include "base/errors.h"
+#include "chat/apps/extras.h"
 #include "chat/messages/content.h"
-#include "store/message_extras.h"
 
 #define GRACE_MS 10000 /* after a version was replaced */
 #define VERSIONS_MAX 64

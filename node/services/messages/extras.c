@@ -3,8 +3,8 @@
 #include "services/messages/extras.h"
 
 #include "base/errors.h"
+#include "chat/apps/extras.h"
 #include "dispatch/access/sender_claims.h"
-#include "store/message_extras.h"
 
 #include <string.h>
 

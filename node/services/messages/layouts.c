@@ -3,9 +3,9 @@
 
 #include "base/errors.h"
 #include "blocks/layout.h"
+#include "chat/apps/extras.h"
 #include "dispatch/fields.h"
 #include "dispatch/sends.h"
-#include "store/message_extras.h"
 
 #include <assert.h>
 #include <stdlib.h>

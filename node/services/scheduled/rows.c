@@ -4,13 +4,13 @@
 #include "base/errors.h"
 #include "base/hex.h"
 #include "base/unconst.h"
+#include "chat/apps/extras.h"
 #include "chat/attention/mention_list.h"
 #include "chat/files/file_queries.h"
 #include "chat/make_private/move_queries.h"
 #include "chat/messages/records.h"
 #include "dispatch/access/channel_access.h"
 #include "dispatch/subscriptions/extras_rows.h"
-#include "store/message_extras.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,7 @@
 /* Decides which entries of a channel are events for a bot, and collects what describes them. */
 #include "base/errors.h"
 #include "base/unconst.h"
+#include "chat/apps/extras.h"
 #include "chat/apps/interaction.h"
 #include "chat/channel_names/name_queries.h"
 #include "chat/messages/content.h"
@@ -8,7 +9,6 @@
 #include "dispatch/subscriptions/channel_rows.h"
 #include "services/channel_names/resolve.h"
 #include "services/slack/relay_internal.h"
-#include "store/message_extras.h"
 
 #include <stdlib.h>
 #include <string.h>

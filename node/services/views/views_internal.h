@@ -3,11 +3,11 @@
 #ifndef RAFTOGRAM_SERVICES_VIEWS_INTERNAL_H
 #define RAFTOGRAM_SERVICES_VIEWS_INTERNAL_H
 
+#include "chat/apps/extras.h"
 #include "chat/apps/interaction.h"
 #include "chat/views/ledger.h"
 #include "dispatch/handler.h"
 #include "raftogram/v1/apps.pb-c.h"
-#include "store/message_extras.h"
 
 enum view_side { VIEW_FOR_APP, VIEW_FOR_PERSON };
 
