@@ -19,7 +19,7 @@ add_executable(raftogramctl ${CTL_SOURCES} ${COMPLETION_SCRIPTS} ${INIT_ROLES})
 raftogram_target(raftogramctl)
 target_include_directories(raftogramctl PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_link_libraries(raftogramctl PRIVATE raftogram_auth raftogram_backup raftogram_chat raftogram_rpc raftogram_json raftogram_proto raftogram_base)
-target_link_libraries(raftogramctl PRIVATE raftogram_backups raftogram_config raftogram_import_read raftogram_fetch raftogram_commit)
+target_link_libraries(raftogramctl PRIVATE raftogram_backups raftogram_config raftogram_manifest raftogram_import_read raftogram_fetch raftogram_commit)
 
 # The same text as `raftogramctl completion SHELL`, for `cmake --install`.
 set(COMPLETIONS "")

@@ -1,6 +1,7 @@
 /* The subcommand app. */
 #include "accounts/accounts.h"
 #include "accounts/roles.h"
+#include "apps/app_manifest.h"
 #include "cli/action.h"
 #include "cli/complain.h"
 #include "cli/field.h"
@@ -13,20 +14,20 @@
 #define DEFAULT_ROLE "bot"
 #define COMMANDS_MAX (ARGUMENTS_OPERANDS_MAX - 2)
 
-/* Makes a call about the bot that the command line names. `out` may be NULL. */
-static int call_for_bot(struct cluster *cluster, const struct arguments *arguments,
-                        const char *path, const ProtobufCMessage *request,
-                        const ProtobufCMessageDescriptor *type, ProtobufCMessage **out)
+/* `out` may be NULL. */
+static int call_for_bot(struct cluster *cluster, const char *bot_id, const char *path,
+                        const ProtobufCMessage *request, const ProtobufCMessageDescriptor *type,
+                        ProtobufCMessage **out)
 {
     /* An empty id means the caller, so an unset shell variable would give an admin's token. */
-    if (arguments->operands[1][0] == '\0') {
+    if (bot_id[0] == '\0') {
         complain("the bot's id is empty; see raftogramctl app -h");
         return EXIT_USAGE;
     }
     const struct cluster_call call = {.kind = CALL_ONCE,
                                       .path = path,
                                       .what = "user",
-                                      .name = arguments->operands[1],
+                                      .name = bot_id,
                                       .request = request,
                                       .response = type};
     ProtobufCMessage *response;
@@ -119,24 +120,86 @@ static int set_commands(struct cluster *cluster, const struct arguments *argumen
         list[i]->hint = cut_at_colon(text);
         list[i]->description = cut_at_colon(list[i]->hint);
     }
-    return call_for_bot(cluster, arguments, MESSENGER_PATH("SetCommands"), &request.base,
+    return call_for_bot(cluster, request.bot_id, MESSENGER_PATH("SetCommands"), &request.base,
                         &raftogram__v1__set_commands_response__descriptor, NULL);
+}
+
+/* Reads and checks -manifest, if it is given. */
+static int prepare(struct cluster *cluster, const struct arguments *arguments,
+                   struct app_manifest *manifest)
+{
+    const char *bot_id = arguments->operand_count > 1 ? arguments->operands[1] : NULL;
+    if (arguments->manifest != NULL ? arguments->operand_count > 2 : bot_id == NULL) {
+        complain("app %s takes BOT [COMMAND]..., or [BOT] -manifest FILE; see raftogramctl app -h",
+                 arguments->operands[0]);
+        return EXIT_USAGE;
+    }
+    if (arguments->manifest == NULL) {
+        return 0;
+    }
+    const int code = app_manifest_read(manifest, arguments->manifest, bot_id);
+    return code == 0 ? app_manifest_check(manifest, cluster) : code;
+}
+
+static char *bot_id_of(const struct arguments *arguments, const struct app_manifest *manifest)
+{
+    return manifest->commands != NULL ? manifest->commands->bot_id : arguments->operands[1];
+}
+
+static int set_up(struct cluster *cluster, const struct arguments *arguments,
+                  const struct app_manifest *manifest)
+{
+    return manifest->commands != NULL ? app_manifest_apply(manifest, cluster)
+                                      : set_commands(cluster, arguments);
+}
+
+static void report(FILE *file, const struct arguments *arguments,
+                   const struct app_manifest *manifest)
+{
+    const size_t count =
+        manifest->commands != NULL ? manifest->commands->n_commands : arguments->operand_count - 2;
+    const Raftogram__V1__AppFeatures *features =
+        manifest->features != NULL ? manifest->features->features : NULL;
+    accounts_say(file, "%s is an app with %zu command%s", bot_id_of(arguments, manifest), count,
+                 count == 1 ? "" : "s");
+    if (features != NULL) {
+        accounts_say(file, "shortcuts: %zu, Home: %s, assistant: %s", features->n_shortcuts,
+                     features->has_home ? "yes" : "no", features->is_assistant ? "yes" : "no");
+    }
 }
 
 static int run_set(struct cluster *cluster, const struct arguments *arguments)
 {
-    const size_t count = arguments->operand_count - 2;
-    const int code = set_commands(cluster, arguments);
+    struct app_manifest manifest = {0};
+    int code = prepare(cluster, arguments, &manifest);
+    if (code == 0) {
+        code = set_up(cluster, arguments, &manifest);
+    }
     if (code == 0 && arguments->is_json) {
         puts("{}");
     } else if (code == 0) {
-        accounts_say(stdout, "%s is an app with %zu command%s", arguments->operands[1], count,
-                     count == 1 ? "" : "s");
+        report(stdout, arguments, &manifest);
     }
+    app_manifest_finish(&manifest);
     return code;
 }
 
 /* ---- tokens ---- */
+
+static void explain_preload(const char *api_url)
+{
+    const char *end = strrchr(api_url, 'a'); /* of the final "api/" */
+    const int size = end != NULL ? (int)(end - api_url) : 0;
+    accounts_say(stderr, "Many programs for Slack ignore SLACK_API_URL, and would send this token "
+                         "to slack.com. Before you start one, point it here:");
+    accounts_say(stderr, "  Node.js: curl -fO %.*spreload.cjs", size, api_url);
+    accounts_say(stderr, "           export NODE_OPTIONS=\"--require $PWD/preload.cjs\"");
+    accounts_say(
+        stderr, "  Python:  curl -f --create-dirs -o preload/sitecustomize.py %.*ssitecustomize.py",
+        size, api_url);
+    accounts_say(stderr, "           export PYTHONPATH=\"$PWD/preload\"");
+    accounts_say(stderr, "  Others:  docs/develop/slack.md#pointing-a-program-here");
+}
 
 static void print_variables(const Raftogram__V1__CreateTokenResponse *response)
 {
@@ -155,19 +218,17 @@ static void print_variables(const Raftogram__V1__CreateTokenResponse *response)
         accounts_say(stderr, "This node does not serve Slack's API. For programs that need it, set "
                              "slack.enabled; SLACK_API_URL is then PUBLIC_URL/slack/api/.");
     }
-    accounts_say(stderr, "Many programs for Slack ignore SLACK_API_URL, and would send this token "
-                         "to slack.com. Before you start one, set the URL in its code: "
-                         "docs/develop/slack.md#setting-the-url");
+    explain_preload(has_url ? response->slack_api_url : "PUBLIC_URL/slack/api/");
 }
 
-static int create_token(struct cluster *cluster, const struct arguments *arguments)
+static int create_token(struct cluster *cluster, const struct arguments *arguments, char *bot_id)
 {
     Raftogram__V1__CreateTokenRequest request = RAFTOGRAM__V1__CREATE_TOKEN_REQUEST__INIT;
     request.name = field_of_text("app");
-    request.user_id = arguments->operands[1];
+    request.user_id = bot_id;
     request.ttl_ms = arguments->ttl_ms;
     ProtobufCMessage *response;
-    const int code = call_for_bot(cluster, arguments, ACCOUNTS_PATH("CreateToken"), &request.base,
+    const int code = call_for_bot(cluster, bot_id, ACCOUNTS_PATH("CreateToken"), &request.base,
                                   &raftogram__v1__create_token_response__descriptor, &response);
     if (code != 0) {
         return code;
@@ -181,9 +242,15 @@ static int create_token(struct cluster *cluster, const struct arguments *argumen
     return EXIT_DONE;
 }
 
+static int run_token(struct cluster *cluster, const struct arguments *arguments)
+{
+    return create_token(cluster, arguments, arguments->operands[1]);
+}
+
 /* ---- a new app ---- */
 
-static int run_add(struct cluster *cluster, const struct arguments *arguments)
+static int add(struct cluster *cluster, const struct arguments *arguments,
+               const struct app_manifest *manifest)
 {
     struct roles roles;
     int code = roles_split(arguments->roles != NULL ? arguments->roles : DEFAULT_ROLE, &roles);
@@ -191,17 +258,21 @@ static int run_add(struct cluster *cluster, const struct arguments *arguments)
         return code;
     }
     Raftogram__V1__CreateBotRequest request = RAFTOGRAM__V1__CREATE_BOT_REQUEST__INIT;
-    request.user_id = arguments->operands[1];
-    request.display_name = field_of_text(arguments->name);
+    request.user_id = bot_id_of(arguments, manifest);
+    request.display_name =
+        field_of_text(arguments->name != NULL ? arguments->name : manifest->display_name);
     request.roles = roles.names;
     request.n_roles = roles.count;
-    code = call_for_bot(cluster, arguments, ACCOUNTS_PATH("CreateBot"), &request.base,
+    code = call_for_bot(cluster, request.user_id, ACCOUNTS_PATH("CreateBot"), &request.base,
                         &raftogram__v1__user_response__descriptor, NULL);
     if (code != 0) {
         return code;
     }
-    const int set_code = set_commands(cluster, arguments);
-    code = set_code == 0 ? create_token(cluster, arguments) : set_code;
+    const int set_code = set_up(cluster, arguments, manifest);
+    if (set_code == 0 && arguments->manifest != NULL) {
+        report(stderr, arguments, manifest);
+    }
+    code = set_code == 0 ? create_token(cluster, arguments, request.user_id) : set_code;
     if (code != 0) {
         complain("the bot %s was created; finish with raftogramctl %sapp token", request.user_id,
                  set_code != 0 ? "app set and " : "");
@@ -209,12 +280,23 @@ static int run_add(struct cluster *cluster, const struct arguments *arguments)
     return code;
 }
 
+static int run_add(struct cluster *cluster, const struct arguments *arguments)
+{
+    struct app_manifest manifest = {.is_new = true};
+    int code = prepare(cluster, arguments, &manifest);
+    if (code == 0) {
+        code = add(cluster, arguments, &manifest);
+    }
+    app_manifest_finish(&manifest);
+    return code;
+}
+
 static const struct action actions[] = {
-    {"add", "BOT [COMMAND]...", 1, 1 + COMMANDS_MAX, OPTION(NAME) | OPTION(ROLES) | OPTION(TTL),
-     run_add},
-    {"set", "BOT [COMMAND]...", 1, 1 + COMMANDS_MAX, 0, run_set},
+    {"add", "BOT [COMMAND]...", 0, 1 + COMMANDS_MAX,
+     OPTION(MANIFEST) | OPTION(NAME) | OPTION(ROLES) | OPTION(TTL), run_add},
+    {"set", "BOT [COMMAND]...", 0, 1 + COMMANDS_MAX, OPTION(MANIFEST), run_set},
     {"list", "", 0, 0, 0, run_list},
-    {"token", "BOT", 1, 1, OPTION(TTL), create_token},
+    {"token", "BOT", 1, 1, OPTION(TTL), run_token},
 };
 
 static int run_app(struct cluster *cluster, const struct arguments *arguments)
@@ -236,24 +318,27 @@ const struct verb verb_app = {
     .summary = "Manages apps and their slash commands",
     .help =
         "  add BOT [COMMAND]...  creates a bot, makes it an app, and prints its token\n"
+        "    -manifest FILE        Slack's manifest, in place of COMMAND; BOT is then optional\n"
         "    -name NAME            the display name (default: the id)\n"
         "    -roles R[,...]        its roles (default: " DEFAULT_ROLE ")\n"
         "    -ttl DURATION         when the token expires (default: never)\n"
         "  set BOT [COMMAND]...  replaces a bot's commands, and makes it an app\n"
+        "    -manifest FILE        also replaces its shortcuts, Home and assistant\n"
         "  list                  shows all enabled apps and their commands\n"
         "  token BOT [-ttl D]    prints another token, as add does\n"
         "\n"
         "A COMMAND is NAME[:HINT[:DESCRIPTION]]. A bot has at most 50. The token is printed as\n"
         "SLACK_API_URL, SLACK_BOT_TOKEN and SLACK_APP_TOKEN. Changes need the permission users,\n"
         "but an app may set its own commands. Many programs for Slack ignore SLACK_API_URL, and\n"
-        "would send the token to slack.com: first see docs/develop/slack.md#setting-the-url.\n"
+        "would send the token to slack.com: add prints how to point them here.\n"
         "\n"
         "Examples:\n"
         "  (umask 077; raftogramctl app add deployer -name Deploy > deployer.env)\n"
+        "  (umask 077; raftogramctl app add -manifest manifest.yaml > app.env)\n"
         "  raftogramctl app set deployer \"deploy:SERVICE:Deploys a service\" rollback\n",
     .operands_min = 1,
     .operands_max = ARGUMENTS_OPERANDS_MAX,
-    .options = OPTION(NAME) | OPTION(ROLES) | OPTION(TTL),
+    .options = OPTION(MANIFEST) | OPTION(NAME) | OPTION(ROLES) | OPTION(TTL),
     .first_operand = "add|set|list|token",
     .run = run_app,
 };

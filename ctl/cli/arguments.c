@@ -555,7 +555,8 @@ static int expand_paths(struct arguments *arguments)
                                   &arguments->token_file,
                                   &arguments->invite_file,
                                   &arguments->password_file,
-                                  &arguments->files_token_file};
+                                  &arguments->files_token_file,
+                                  &arguments->manifest};
     int code = 0;
     for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]) && code == 0; i++) {
         if (*paths[i] != NULL) {

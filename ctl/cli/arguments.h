@@ -110,7 +110,8 @@ struct arguments {
     const char *files_origin;     /* NULL: not given */
     const char *config;           /* a path, as given; NULL: not given */
     const char *cluster_id;       /* NULL: not given */
-    char paths[7][PATH_MAX];      /* the paths above, with ~ expanded */
+    const char *manifest;         /* a path; NULL: not given */
+    char paths[8][PATH_MAX];      /* the paths above, with ~ expanded */
 };
 
 /* Returns 0, or EXIT_USAGE (EXIT_REFUSED without memory) after a line on stderr. Finish `out` in

@@ -101,6 +101,7 @@ enum flag_id {
     FLAG_SKIP_DAMAGED,
     FLAG_ACTOR,
     FLAG_TARGET,
+    FLAG_MANIFEST,
     FLAGS_COUNT,
 };
 /* An abbreviation that fits a flag before one of these never means a later one, so that new flags

@@ -14,7 +14,7 @@ endif()
 
 set(FUZZ_MODULES)
 foreach(module base auth tls raft storage store backup chat json markup config dispatch http1 frontend_ws
-               import_read backups blocks)
+               import_read backups manifest blocks)
   # Linking is left alone: only the fuzz targets have libFuzzer's main.
   if(RAFTOGRAM_FUZZ)
     target_compile_options(raftogram_${module} PRIVATE -fsanitize=fuzzer-no-link)

@@ -36,6 +36,7 @@ MAY_INCLUDE = {
     "config": {"base", "auth"},
     "peer": {"base", "rpc", "h2", "json", "raft", "tls", "proto"},
     "driver": {"base", "raft", "storage", "store", "backup", "chat", "peer"},
+    "manifest": {"base", "json", "chat"},
     "presence": {"base", "json"},
     "previews": {"base"},
     "search": {"base", "chat"},
@@ -56,9 +57,9 @@ MAY_INCLUDE = {
                       "frontend_common", "frontend_ws", "frontend_mcp", "frontend_slack", "markup"},
     "frontend_mcp": {"base", "json", "markup", "http1", "proto", "dispatch", "frontend_common"},
     "frontend_slack": {"base", "json", "markup", "net", "http1", "proto", "dispatch", "services", "frontend_common",
-                       "frontend_ws", "blocks"},
+                       "manifest", "frontend_ws", "blocks"},
     "frontend_irc": {"base", "net", "proto", "dispatch", "services", "frontend_common"},
-    "ctl": {"base", "auth", "backup", "backups", "chat", "config", "fetch", "json", "markup", "rpc", "proto"},
+    "ctl": {"base", "auth", "backup", "backups", "chat", "config", "fetch", "json", "manifest", "markup", "rpc", "proto"},
 }
 PROGRAM = "daemon"
 
@@ -164,7 +165,7 @@ FOREIGN = {
     "webp/": {"previews"},
     "argon2.h": {"auth"},
     "curl/": {"fetch", "mail", "s3"},
-    "yaml.h": {"config"},
+    "yaml.h": {"config", "manifest"},
     "ev.h": {"net"},
     "libwebsockets.h": {"frontend_ws"},
     "systemd/": {PROGRAM},

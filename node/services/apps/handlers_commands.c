@@ -2,6 +2,7 @@
 #include "base/errors.h"
 #include "base/unconst.h"
 #include "chat/apps/app.h"
+#include "chat/apps/reserved.h"
 #include "services/accounts/accounts.h"
 #include "services/apps/apps.h"
 #include "services/apps/listing.h"
@@ -9,11 +10,6 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-
-/* The commands of web/compose/commands.js. Apply does not know them, so the list may change. */
-static const char *const reserved_names[] = {
-    "dm", "invite", "leave", "me", "msg", "mute", "search", "shrug", "status", "topic",
-};
 
 static int compare_names(const void *a, const void *b)
 {
@@ -75,11 +71,9 @@ static void set_start(struct work *work)
 {
     const Raftogram__V1__SetCommandsRequest *request = (const void *)work->call->request;
     for (size_t i = 0; i < request->n_commands; i++) {
-        for (size_t r = 0; r < sizeof(reserved_names) / sizeof(reserved_names[0]); r++) {
-            if (strcmp(request->commands[i]->name, reserved_names[r]) == 0) {
-                refuse_taken(work, reserved_names[r], "the web UI");
-                return;
-            }
+        if (app_is_reserved_command(request->commands[i]->name)) {
+            refuse_taken(work, request->commands[i]->name, "the web UI");
+            return;
         }
     }
     work_submit(work);
@@ -126,6 +120,27 @@ static bool set_prepare(struct work *work)
     return is_prepared;
 }
 
+/* An admin can try commands out before creating their bot. No list has those of a disabled app. */
+static bool refuse_taken_without_bot(struct work *work)
+{
+    const Raftogram__V1__SetCommandsRequest *request = (const void *)work->call->request;
+    if (work->request.outcome != NODE_OK ||
+        work->request.result.outcome != COMMAND_USER_NOT_FOUND) {
+        return false;
+    }
+    struct buf holder = {0};
+    bool is_taken = false;
+    for (size_t i = 0; !is_taken && i < request->n_commands; i++) {
+        const char *name = request->commands[i]->name;
+        is_taken = chat_find_command(work->dispatch->chat, bytes_of_text(name), &holder) == 0;
+        if (is_taken) {
+            refuse_taken(work, name, buf_text(&holder));
+        }
+    }
+    buf_finish(&holder);
+    return is_taken;
+}
+
 static void set_applied(struct work *work)
 {
     struct bytes items = work->request.result.items;
@@ -134,7 +149,7 @@ static void set_applied(struct work *work)
     if (work->request.outcome == NODE_OK && work->request.result.outcome == COMMAND_COMMAND_TAKEN &&
         account_list_next(&items, &name) && account_list_next(&items, &holder)) {
         refuse_taken(work, name.data, holder.data);
-    } else if (!work_refuse_result(work)) {
+    } else if (!refuse_taken_without_bot(work) && !work_refuse_result(work)) {
         Raftogram__V1__SetCommandsResponse response = RAFTOGRAM__V1__SET_COMMANDS_RESPONSE__INIT;
         dispatch_finish_work(work, &response.base);
     }

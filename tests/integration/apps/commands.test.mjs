@@ -73,7 +73,7 @@ test('the reserved names are exactly the commands of the web UI that do not yiel
   const between = (file, pattern) => pattern.exec(readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8'))[1];
   const rows = between('web/compose/commands.js', /export const COMMANDS = \[(.*?)\n\];/s).split(/\bname: '/).slice(1);
   const own = rows.filter((row) => !row.includes('yieldsToApp: true')).map((row) => row.split("'")[0]);
-  assert.deepEqual(between('node/services/apps/handlers_commands.c', /reserved_names\[\] = \{(.*?)\};/s).match(/[\w-]+/g), own.sort());
+  assert.deepEqual(between('node/chat/apps/reserved.h', /reserved_names\[\] = \{(.*?)\};/s).match(/[\w-]+/g), own.sort());
   await addBot('copy');
   for (const name of own) assert.equal(await outcomeOf(set('root', 'copy', [name])), TAKEN, name);
 });

@@ -1,0 +1,1 @@
+raftogram_module(manifest DEPS base json chat LIBS PkgConfig::YAML)
