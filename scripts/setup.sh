@@ -300,6 +300,8 @@ setup_seaweedfs() {
 setup_slack_apps() {
     local dir=tests/integration/slack/apps
     setup_packages "$dir"
+    setup_venv "$TOOLS/slack-machine" "$dir/requirements-machine.txt"
+    ln -sf ../slack-machine/bin/slack-machine "$TOOLS/bin/"
     go -C "$dir" build -buildvcs=false -gcflags='github.com/...=-N -l -dwarf=false' -ldflags='-s -w' \
         -o "$PWD/$TOOLS/bin/slack-go-app"
 }

@@ -4,6 +4,8 @@
 #include "base/table_hash.h"
 #include "connect/connect.h"
 #include "http_internal.h"
+#include "services/accounts/accounts.h"
+#include "services/emoji/emoji.h"
 
 #define LOGIN_NS (30 * NS_PER_S) /* limit of the wait for a password to be checked */
 
@@ -67,9 +69,23 @@ bool identity_is_missing(const struct session *session)
     return dispatch_wants_login(session->frontend->dispatch) && shows_none(session);
 }
 
+/* Slack's API hands out the addresses of pictures, and its programs have the token behind xoxb-. */
+static void accept_slack_token(struct bytes path, struct dispatch_credential *credential)
+{
+    const struct bytes prefix = bytes_of_text("Bearer xoxb-");
+    const struct bytes header = credential->authorization;
+    if (bytes_has_prefix(header, prefix) &&
+        (bytes_has_prefix(path, bytes_of_text(ACCOUNTS_AVATARS_PATH)) ||
+         bytes_has_prefix(path, bytes_of_text(EMOJI_PATH)))) {
+        credential->token =
+            (struct bytes){(const char *)header.data + prefix.size, header.size - prefix.size};
+    }
+}
+
 bool identity_find(struct session *session, struct dispatch_status *status)
 {
-    const struct dispatch_credential credential = identity_credential(session);
+    struct dispatch_credential credential = identity_credential(session);
+    accept_slack_token(session->http.filter.head.path, &credential);
     *status = (struct dispatch_status){0};
     client_set_principal(&session->client, NULL);
     if (!dispatch_wants_login(session->frontend->dispatch) ||

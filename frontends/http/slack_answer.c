@@ -12,6 +12,9 @@ static void fill_answer(struct slack_response response, struct answer *answer)
     answer->is_last |= response.is_last;
     buf_finish(&answer->body);
     answer->body = response.body;
+    if (response.scopes != NULL) {
+        buf_printf(&answer->fields, "x-oauth-scopes: %s\r\n", response.scopes);
+    }
     if (response.retry_after_s > 0) {
         buf_printf(&answer->fields, "retry-after: %u\r\n", response.retry_after_s);
     }

@@ -3,6 +3,7 @@
 #ifdef RAFTOGRAM_FRONTEND_SLACK
 
 #include "slack/objects.h"
+#include "slack/preload.h"
 #include "slack/tickets.h"
 
 void slack_route_refuse_body(const struct request *request, struct answer *answer)
@@ -62,14 +63,41 @@ static bool serve_call(const struct request *request, struct answer *answer)
     return is_served;
 }
 
+/* ---- the files that point a program here ---- */
+
+static bool serve_text(const struct request *request, const char *text, struct answer *answer)
+{
+    if (request->head->method != HTTP_METHOD_GET && request->head->method != HTTP_METHOD_HEAD) {
+        slack_route_refuse(answer, 405, "invalid_arguments", "this file is read by GET");
+        answer->allow = "GET, HEAD";
+        return false;
+    }
+    answer->status = 200;
+    answer->content_type = "text/plain; charset=utf-8";
+    answer->shared = bytes_of_text(text);
+    return false;
+}
+
+static bool serve_for_node(const struct request *request, struct answer *answer)
+{
+    return serve_text(request, slack_preload_cjs, answer);
+}
+
+static bool serve_for_python(const struct request *request, struct answer *answer)
+{
+    return serve_text(request, slack_sitecustomize_py, answer);
+}
+
 /* ---- routes ---- */
 
 static const struct slack_route {
-    const char *prefix;
+    const char *prefix; /* without a final slash: the whole path */
     size_t (*accept_body)(const struct request *request); /* NULL: it reads none */
     bool (*serve)(const struct request *request, struct answer *answer);
 } routes[] = {
     {.prefix = SLACK_API_PATH, .accept_body = accept_call, .serve = serve_call},
+    {.prefix = SLACK_PATH "preload.cjs", .serve = serve_for_node},
+    {.prefix = SLACK_PATH "sitecustomize.py", .serve = serve_for_python},
     {.prefix = SLACK_SOCKET_PATH, .serve = slack_route_serve_socket},
     {.prefix = SLACK_FILES_PATH, .serve = slack_route_serve_download},
     {.prefix = SLACK_UPLOAD_PATH,
@@ -83,7 +111,9 @@ static const struct slack_route {
 static const struct slack_route *find_route(const struct request *request)
 {
     for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++) {
-        if (strncmp(request->path, routes[i].prefix, strlen(routes[i].prefix)) == 0) {
+        const char *prefix = routes[i].prefix;
+        const size_t size = strlen(prefix);
+        if (strncmp(request->path, prefix, size + (prefix[size - 1] != '/')) == 0) {
             return &routes[i];
         }
     }

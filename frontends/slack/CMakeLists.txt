@@ -1,4 +1,4 @@
-raftogram_module(frontend_slack DEPS frontend_ws frontend_common blocks http1 json markup proto)
+raftogram_module(frontend_slack DEPS frontend_ws frontend_common blocks http1 json manifest markup proto)
 
 # Each file methods/NAME.c defines the table slack_NAME_methods. This lists the tables.
 file(GLOB METHOD_FILES CONFIGURE_DEPENDS methods/*.c)
@@ -10,3 +10,14 @@ endforeach()
 file(CONFIGURE OUTPUT tables.c CONTENT "#include \"slack/call.h\"
 ${DECLARATIONS}const struct slack_method *const slack_method_tables[] = {${TABLES}NULL};\n")
 target_sources(raftogram_frontend_slack PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/tables.c)
+
+include(${CMAKE_SOURCE_DIR}/cmake/embed_bytes.cmake)
+set(PRELOAD "#include \"slack/preload.h\"\n${EMBED_PRAGMA}\n")
+foreach(file preload.cjs sitecustomize.py)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS preload/${file})
+  embed_bytes(${CMAKE_CURRENT_SOURCE_DIR}/preload/${file} bytes size)
+  string(MAKE_C_IDENTIFIER slack_${file} name)
+  string(APPEND PRELOAD "const char ${name}[] =\n${bytes};\n")
+endforeach()
+file(GENERATE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/preload.c CONTENT "${PRELOAD}")
+target_sources(raftogram_frontend_slack PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/preload.c)

@@ -106,23 +106,63 @@ json_t *slack_merge(json_t *object, json_t *more)
 
 /* ---- users ---- */
 
-static json_t *profile_json(const Raftogram__V1__User *user, const char *name)
+json_t *slack_images_json(const char *const *names, const char *path, const char *base_url)
 {
-    json_t *profile =
-        json_pack("{so,so,so,so,so,ss,sI,ss,ss,ss}", "real_name", slack_name_json(name),
-                  "real_name_normalized", slack_name_json(name), "display_name",
-                  slack_name_json(name), "display_name_normalized", slack_name_json(name),
-                  "status_text", slack_plain_json(user->status != NULL ? user->status->text : ""),
-                  "status_emoji", "", "status_expiration",
-                  (json_int_t)(user->status != NULL ? user->status->until_unix_ms / 1000 : 0),
-                  "title", "", "phone", "", "team", SLACK_TEAM_ID);
+    json_t *url = json_pack("s+", base_url, path[0] != '\0' ? path + 1 : "push/icon-192.png");
+    json_t *images = json_object();
+    for (; images != NULL && *names != NULL; names++) {
+        if (json_object_set(images, *names, url) != 0) {
+            json_decref(images);
+            images = NULL;
+        }
+    }
+    json_decref(url);
+    return images;
+}
+
+/* As in Slack, only an uploaded picture has the two largest sizes. */
+static json_t *picture_json(const char *path, const char *base_url)
+{
+    static const char *const sizes[] = {"image_original", "image_1024", "image_512",
+                                        "image_192",      "image_72",   "image_48",
+                                        "image_32",       "image_24",   NULL};
+    const char *version = strrchr(path, '/');
+    return slack_merge(slack_images_json(version != NULL ? sizes : sizes + 2, path, base_url),
+                       json_pack("{ss,sb}", "avatar_hash",
+                                 version != NULL ? version + 1 : "g00000000000", "is_custom_image",
+                                 version != NULL));
+}
+
+/* Slack, too, splits a name at its first space. */
+static json_t *name_parts_json(const char *name)
+{
+    const size_t size = strcspn(name, " ");
+    struct buf first = {0};
+    buf_append(&first, name, size);
+    return json_pack("{so,so}", "first_name", take_name(&first), "last_name",
+                     slack_name_json(name + size + (name[size] == ' ')));
+}
+
+static json_t *profile_json(const Raftogram__V1__User *user, const char *name, const char *base_url)
+{
+    json_t *profile = json_pack(
+        "{so,so,so,so,so,ss,sI,ss,ss,ss,ss,ss,s[],s{}}", "real_name", slack_name_json(name),
+        "real_name_normalized", slack_name_json(name), "display_name", slack_name_json(name),
+        "display_name_normalized", slack_name_json(name), "status_text",
+        slack_plain_json(user->status != NULL ? user->status->text : ""), "status_emoji", "",
+        "status_expiration",
+        (json_int_t)(user->status != NULL ? user->status->until_unix_ms / 1000 : 0), "title", "",
+        "phone", "", "team", SLACK_TEAM_ID, "skype", "", "status_text_canonical", "",
+        "status_emoji_display_info", "fields");
+    profile = slack_merge(profile, name_parts_json(name));
+    profile = slack_merge(profile, picture_json(user->avatar_url, base_url));
     if (user->email[0] != '\0') {
         profile = slack_merge(profile, json_pack("{so}", "email", slack_name_json(user->email)));
     }
     if (user->is_bot) {
-        profile =
-            slack_merge(profile, json_pack("{ss,ss}", "bot_id", slack_id('B', user->user_id).text,
-                                           "api_app_id", slack_id('A', user->user_id).text));
+        profile = slack_merge(profile, json_pack("{sb,ss,ss}", "always_active", false, "bot_id",
+                                                 slack_id('B', user->user_id).text, "api_app_id",
+                                                 slack_id('A', user->user_id).text));
     }
     return profile;
 }
@@ -138,16 +178,20 @@ static bool is_admin(const Raftogram__V1__User *user)
     return false;
 }
 
-json_t *slack_user_json(const Raftogram__V1__User *user)
+json_t *slack_user_json(const Raftogram__V1__User *user, int32_t offset_s, const char *base_url)
 {
+    const char *zone =
+        user->zone_case == RAFTOGRAM__V1__USER__ZONE_TIME_ZONE ? user->time_zone : "UTC";
     const char *name = user->display_name[0] != '\0' ? user->display_name : user->user_id;
-    return json_pack("{ss,ss,so,so,sb,sb,sb,sb,sb,sb,sb,sb,sb,si,so}", "id",
+    return json_pack("{ss,ss,so,so,sb,sb,sb,sb,sb,sb,sb,sb,sb,si,ss,ss,si,ss,ss,so}", "id",
                      slack_id('U', user->user_id).text, "team_id", SLACK_TEAM_ID, "name",
                      slack_name_json(user->user_id), "real_name", slack_name_json(name), "deleted",
                      user->is_disabled, "is_bot", user->is_bot, "is_app_user", false, "is_admin",
                      is_admin(user), "is_owner", false, "is_primary_owner", false, "is_restricted",
                      user->is_guest, "is_ultra_restricted", false, "is_email_confirmed",
-                     user->is_email_confirmed, "updated", 0, "profile", profile_json(user, name));
+                     user->is_email_confirmed, "updated", 0, "tz", zone, "tz_label", zone,
+                     "tz_offset", (int)offset_s, "color", "757575", "who_can_share_contact_card",
+                     "EVERYONE", "profile", profile_json(user, name, base_url));
 }
 
 /* ---- conversations ---- */
@@ -229,12 +273,17 @@ json_t *slack_conversation_json(const Raftogram__V1__Channel *channel, const cha
         is_pair, "is_mpim", channel->is_direct && !is_pair, "is_private", channel->is_private,
         "is_archived", channel->is_archived, "is_member", is_member, "is_shared", false,
         "is_ext_shared", false, "is_org_shared", false, "context_team_id", SLACK_TEAM_ID);
+    common = slack_merge(common,
+                         json_pack("{si,si,sb,s[s],s[],s[]}", "updated", 0, "unlinked", 0,
+                                   "is_pending_ext_shared", false, "shared_team_ids", SLACK_TEAM_ID,
+                                   "pending_shared", "pending_connected_team_ids"));
     if (is_pair) {
         const char *other = self_id;
         for (size_t i = 0; i < channel->n_member_ids; i++) {
             other = strcmp(channel->member_ids[i], self_id) != 0 ? channel->member_ids[i] : other;
         }
-        return slack_merge(common, json_pack("{ss}", "user", slack_id('U', other).text));
+        return slack_merge(common, json_pack("{ss,si,sb}", "user", slack_id('U', other).text,
+                                             "priority", 0, "is_user_deleted", false));
     }
     return slack_merge(
         common,
@@ -277,6 +326,13 @@ json_t *slack_file_json(const Raftogram__V1__File *file,
         (json_int_t)file->size, "mode", "hosted", "is_external", false, "file_access", "visible",
         "url_private", file_url_json(file, base_url), "url_private_download",
         file_url_json(file, base_url));
+    /* No file is public. Programs take the fourth part between this link's dashes for a secret. */
+    const char *url = json_string_value(json_object_get(object, "url_private"));
+    object = slack_merge(object,
+                         json_pack("{ss,ss+,sb,sb,sb,ss,so}", "permalink", url, "permalink_public",
+                                   url, "#needs-the-bot-token", "public_url_shared", false,
+                                   "is_public", false, "editable", false, "external_type", "",
+                                   "pretty_type", file_type_json(file->name)));
     if (message == NULL) {
         return object;
     }

@@ -7,9 +7,13 @@
 #include "json/json.h"
 
 #define SLACK_FILES_PATH "/slack/files/"
-#define SLACK_OBJECT_BYTES 4096 /* about the memory of a user or a conversation */
+#define SLACK_OBJECT_BYTES 4096 /* about the memory of a group or a conversation */
 
-json_t *slack_user_json(const Raftogram__V1__User *user);
+/* `offset_s` is that of the user's time zone. */
+json_t *slack_user_json(const Raftogram__V1__User *user, int32_t offset_s, const char *base_url);
+/* An object with the picture's URL under each of `names`, which end with NULL. `path` is an
+ * avatar_url or a logo_url; if it is empty, the web UI's icon stands in. */
+json_t *slack_images_json(const char *const *names, const char *path, const char *base_url);
 /* `self_id` is the caller. */
 json_t *slack_conversation_json(const Raftogram__V1__Channel *channel, const char *self_id,
                                 bool is_member);

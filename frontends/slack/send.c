@@ -106,6 +106,13 @@ static void submit(struct slack_call *call, const char *channel_id, const char *
         request.also_in_channel = request.in_thread && send->is_broadcast;
     }
     call->may_fail = send->may_fail;
+    if (send->send_unix_ms != 0) {
+        Raftogram__V1__ScheduleMessageRequest later = RAFTOGRAM__V1__SCHEDULE_MESSAGE_REQUEST__INIT;
+        later.message = &request;
+        later.send_unix_ms = send->send_unix_ms;
+        slack_request(call, DISPATCH_SCHEDULE_MESSAGE, &later.base, sending->next);
+        return;
+    }
     slack_request(call, DISPATCH_SEND_MESSAGE, &request.base, sending->next);
 }
 

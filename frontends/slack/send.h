@@ -19,6 +19,7 @@ struct slack_send {
     char **file_ids; /* uploads to attach; with any, the message needs no text */
     size_t file_count;
     const char *client_message_id; /* NULL: a random one */
+    int64_t send_unix_ms; /* not 0: it is scheduled, and `next` finds a ScheduleMessageResponse */
     bool may_fail; /* as with slack_try(); content that is refused ends the call in any case */
 };
 

@@ -6,6 +6,7 @@
 #include "base/errors.h"
 #include "base/log.h"
 #include "base/table_hash.h"
+#include "manifest/manifest.h"
 #include "slack/request.h"
 
 #include <stdio.h>
@@ -50,7 +51,10 @@ static void respond_to_request(struct slack_call *call)
     if (call->is_abandoned) {
         return;
     }
-    const struct slack_response response = slack_response_of(call);
+    struct slack_response response = slack_response_of(call);
+    if (call->method != NULL && call->session->caller.principal != NULL) {
+        response.scopes = MANIFEST_SCOPES;
+    }
     call->service->errors_total += call->error != NULL;
     call->service->rate_limited_total += response.http_status == 429;
     served->respond(call->session, response);

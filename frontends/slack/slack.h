@@ -24,6 +24,7 @@ struct slack_service {
 struct slack_response {
     int http_status;
     uint32_t retry_after_s; /* 0: no such header */
+    const char *scopes;     /* for x-oauth-scopes; NULL: no such header */
     bool is_last;           /* the connection must end */
     bool is_error;
     struct buf body; /* JSON */

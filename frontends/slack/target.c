@@ -57,6 +57,12 @@ void slack_find_item(struct slack_call *call, slack_step *next)
 
 void slack_put_permalink(struct slack_call *call, json_t *object)
 {
+    slack_put_permalink_of(call, slack_target(call)->message, object);
+}
+
+void slack_put_permalink_of(struct slack_call *call, const Raftogram__V1__StoredMessage *message,
+                            json_t *object)
+{
     const struct slack_place *place = slack_target(call);
     struct buf url = {0};
     buf_printf(&url, "%s#", call->base_url);
@@ -67,10 +73,10 @@ void slack_put_permalink(struct slack_call *call, json_t *object)
             buf_printf(&url, "%%%02X", (uint8_t)*at);
         }
     }
-    if (place->message->place_case == RAFTOGRAM__V1__STORED_MESSAGE__PLACE_IS_THREAD_ONLY) {
-        buf_printf(&url, "/%" PRIu64 "/thread", place->message->thread_sequence);
+    if (message->place_case == RAFTOGRAM__V1__STORED_MESSAGE__PLACE_IS_THREAD_ONLY) {
+        buf_printf(&url, "/%" PRIu64 "/thread", message->thread_sequence);
     }
-    buf_printf(&url, "/%" PRIu64, place->sequence);
+    buf_printf(&url, "/%" PRIu64, message->sequence);
     slack_put_text(call, object, "permalink", buf_text(&url));
     call->lacks_memory |= buf_failed(&url);
     buf_finish(&url);

@@ -13,5 +13,8 @@ void slack_find_target(struct slack_call *call, const char *ts_name, slack_step 
 void slack_find_item(struct slack_call *call, slack_step *next);
 /* Sets `permalink` to the address of that message in the web UI. */
 void slack_put_permalink(struct slack_call *call, json_t *object);
+/* The same for another message of that channel. */
+void slack_put_permalink_of(struct slack_call *call, const Raftogram__V1__StoredMessage *message,
+                            json_t *object);
 
 #endif

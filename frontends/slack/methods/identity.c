@@ -1,7 +1,7 @@
 /* Who the caller, the team and a bot are: auth.test, team.info and bots.info. */
 #include "base/unconst.h"
 #include "slack/call.h"
-#include "slack/ids.h"
+#include "slack/objects.h"
 
 #define TEAM_NAME "Raftogram" /* until the organization has one */
 
@@ -29,16 +29,6 @@ static const Raftogram__V1__User *found_user(const struct slack_call *call)
 {
     const Raftogram__V1__GetUsersResponse *list = call->exchange.response;
     return list->n_users > 0 ? list->users[0] : NULL;
-}
-
-/* `path` begins with "/". Returns false if it is empty. */
-static bool put_images(struct slack_call *call, json_t *object, const char *const *names,
-                       const char *path)
-{
-    for (; path[0] != '\0' && *names != NULL; names++) {
-        (void)slack_put(call, object, *names, json_pack("s+", call->base_url, path + 1));
-    }
-    return path[0] != '\0';
 }
 
 /* ---- auth.test ---- */
@@ -91,9 +81,10 @@ static void on_team(struct slack_call *call)
     slack_put_text(call, team, "url", call->base_url);
     slack_put_text(call, team, "domain", domain_of(call));
     slack_put_text(call, team, "email_domain", "");
-    json_t *icon = slack_put(call, team, "icon", json_object());
-    const bool has_logo = put_images(call, icon, sizes, organization->logo_url);
-    (void)slack_put(call, icon, "image_default", json_boolean(!has_logo));
+    (void)slack_put(call, team, "is_verified", json_false());
+    json_t *icon = slack_put(call, team, "icon",
+                             slack_images_json(sizes, organization->logo_url, call->base_url));
+    (void)slack_put(call, icon, "image_default", json_boolean(organization->logo_url[0] == '\0'));
     slack_ok(call);
 }
 
@@ -125,7 +116,7 @@ static void on_bot(struct slack_call *call)
     slack_put_text(call, bot, "user_id", slack_id('U', user->user_id).text);
     (void)slack_put(call, bot, "deleted", json_boolean(user->is_disabled));
     (void)slack_put(call, bot, "updated", json_integer(0));
-    (void)put_images(call, slack_put(call, bot, "icons", json_object()), sizes, user->avatar_url);
+    (void)slack_put(call, bot, "icons", slack_images_json(sizes, user->avatar_url, call->base_url));
     slack_ok(call);
 }
 

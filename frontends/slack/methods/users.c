@@ -1,5 +1,6 @@
-/* users.list, users.info and users.lookupByEmail. lists.c has users.conversations. */
+/* The users methods. lists.c has users.conversations. */
 #include "base/unconst.h"
+#include "services/notices/notices.h"
 #include "slack/call.h"
 #include "slack/objects.h"
 
@@ -7,20 +8,114 @@
 
 #define LIMIT_MAX 1000
 #define USER_ID_BYTES_MAX 32
+#define USER_BYTES 8192 /* in a JSON tree */
+
+/* ---- users as JSON ---- */
+
+struct description {
+    json_t *users; /* shorter than the response without memory */
+    slack_step *next;
+};
+
+static void finish_description(void *state)
+{
+    json_decref(((struct description *)state)->users);
+}
+
+static const struct slack_state_kind description_kind = {sizeof(struct description),
+                                                         finish_description};
+
+/* `offsets` has those that were found before. A zone that this node lacks counts as UTC. */
+static int32_t find_offset(const Raftogram__V1__User *user, json_t *offsets)
+{
+    if (user->zone_case != RAFTOGRAM__V1__USER__ZONE_TIME_ZONE) {
+        return 0;
+    }
+    const json_t *known = json_object_get(offsets, user->time_zone);
+    int32_t offset_s = (int32_t)json_integer_value(known);
+    if (known == NULL) {
+        (void)zone_find_offset(bytes_of_text(user->time_zone), time(NULL), &offset_s);
+        (void)json_object_set_new(offsets, user->time_zone, json_integer(offset_s));
+    }
+    return offset_s;
+}
+
+static void describe(struct slack_call *call)
+{
+    const Raftogram__V1__GetUsersResponse *found = call->exchange.response;
+    struct description *description = slack_state(call, &description_kind);
+    json_t *offsets = json_object();
+    description->users = json_array();
+    for (size_t i = 0; i < found->n_users; i++) {
+        json_t *user =
+            slack_user_json(found->users[i], find_offset(found->users[i], offsets), call->base_url);
+        if (slack_flag(call, "include_locale", false)) {
+            user = slack_merge(user, json_pack("{ss}", "locale", "en-US"));
+        }
+        (void)json_array_append_new(description->users, user);
+    }
+    json_decref(offsets);
+}
+
+static void on_users(struct slack_call *call)
+{
+    const Raftogram__V1__GetUsersResponse *found = call->exchange.response;
+    const struct description *description = slack_state(call, &description_kind);
+    if (slack_has_room(call, found->n_users * USER_BYTES)) {
+        slack_charge(call, found->n_users * USER_BYTES);
+        call->is_large = true; /* time zones are read from files */
+        slack_work(call, describe, description->next);
+    }
+}
+
+/* `next` finds them in described_users(). */
+static void get_users(struct slack_call *call, char **ids, size_t count, slack_step *next)
+{
+    struct description *description = slack_state(call, &description_kind);
+    if (description == NULL) {
+        slack_ok(call);
+        return;
+    }
+    Raftogram__V1__GetUsersRequest get = RAFTOGRAM__V1__GET_USERS_REQUEST__INIT;
+    get.user_ids = ids;
+    get.n_user_ids = count;
+    get.with_time_zones = true;
+    description->next = next;
+    slack_request(call, DISPATCH_GET_USERS, &get.base, on_users);
+}
+
+static json_t *described_users(struct slack_call *call)
+{
+    const Raftogram__V1__GetUsersResponse *found = call->exchange.response;
+    const struct description *description = slack_state(call, &description_kind);
+    call->lacks_memory |= json_array_size(description->users) < found->n_users;
+    return description->users;
+}
 
 /* ---- list ---- */
 
+static void end_list(struct slack_call *call)
+{
+    (void)slack_put(call, call->result, "members", json_incref(described_users(call)));
+    slack_ok(call);
+}
+
+/* Only GetUsers has time zones. */
 static void on_listed(struct slack_call *call)
 {
     const Raftogram__V1__ListUsersResponse *page = call->exchange.response;
-    json_t *list = slack_put(call, call->result, "members", json_array());
+    char *ids[LIMIT_MAX];
     for (size_t i = 0; i < page->n_users; i++) {
-        (void)slack_append(call, list, slack_user_json(page->users[i]));
+        ids[i] = page->users[i]->user_id;
     }
+    (void)slack_put(call, call->result, "members", json_array());
     (void)slack_put(call, call->result, "cache_ts", json_integer((json_int_t)time(NULL)));
-    slack_put_cursor(
-        call, page->has_more && page->n_users > 0 ? page->users[page->n_users - 1]->user_id : "");
-    slack_ok(call);
+    slack_put_cursor(call, page->has_more && page->n_users > 0 ? ids[page->n_users - 1] : "");
+    if (page->n_users > 0) {
+        get_users(call, ids, page->n_users, end_list);
+    } else {
+        slack_ok(call);
+    }
 }
 
 static void start_list(struct slack_call *call)
@@ -35,17 +130,23 @@ static void start_list(struct slack_call *call)
     }
 }
 
-/* ---- info ---- */
+/* ---- info and profile.get ---- */
 
 static void end_with_user(struct slack_call *call, const char *error_without)
 {
     const Raftogram__V1__GetUsersResponse *found = call->exchange.response;
     if (found->n_users == 0) {
         slack_fail(call, error_without, NULL);
-    } else {
-        (void)slack_put(call, call->result, "user", slack_user_json(found->users[0]));
-        slack_ok(call);
+        return;
     }
+    json_t *user = json_array_get(described_users(call), 0);
+    if (strcmp(call->method->name, "users.profile.get") == 0) {
+        (void)slack_put(call, call->result, "profile",
+                        json_incref(json_object_get(user, "profile")));
+    } else {
+        (void)slack_put(call, call->result, "user", json_incref(user));
+    }
+    slack_ok(call);
 }
 
 static void on_user(struct slack_call *call)
@@ -57,10 +158,18 @@ static void start_info(struct slack_call *call)
 {
     char id[LOOKUP_ID_BYTES_MAX + 1];
     if (slack_read_user(bytes_of_text(slack_text(call, "user")), id)) {
-        call->next = on_user;
-        lookup_users(&call->exchange, (char *[]){id}, 1);
+        get_users(call, (char *[]){id}, 1, on_user);
     } else {
         slack_fail(call, "user_not_found", NULL);
+    }
+}
+
+static void start_profile(struct slack_call *call)
+{
+    if (slack_text(call, "user")[0] != '\0') {
+        start_info(call);
+    } else {
+        get_users(call, (char *[]){unconst(slack_caller_id(call))}, 1, on_user);
     }
 }
 
@@ -84,11 +193,9 @@ static void find_holder(struct slack_call *call)
     }
     struct buf id = {0};
     buf_printf(&id, "mailto:%s", slack_text(call, "email"));
-    Raftogram__V1__GetUsersRequest get = RAFTOGRAM__V1__GET_USERS_REQUEST__INIT;
-    get.user_ids = (char *[]){unconst(buf_text(&id))};
-    get.n_user_ids = 1;
+    char *ids[] = {unconst(buf_text(&id))};
     call->lacks_memory |= buf_failed(&id);
-    slack_request(call, DISPATCH_GET_USERS, &get.base, on_holder);
+    get_users(call, ids, 1, on_holder);
     buf_finish(&id);
 }
 
@@ -106,6 +213,7 @@ static void start_lookup(struct slack_call *call)
 const struct slack_method slack_users_methods[] = {
     {.name = "users.list", .start = start_list},
     {.name = "users.info", .start = start_info, .required = {"user"}},
+    {.name = "users.profile.get", .start = start_profile},
     {.name = "users.lookupByEmail", .start = start_lookup, .required = {"email"}},
     {0},
 };

@@ -170,6 +170,9 @@ const SLACK_ON_CHANNEL = {
   'reactions.add': [[at(1, { name: 'tada' }), NO_MESSAGE, NO_SCOPE, OK]],
   'reactions.remove': [[at(1, { name: 'tada' }), NO_MESSAGE, NO_SCOPE, 'SLACK no_reaction']],
   'reactions.get': [[at(1), NO_MESSAGE, NO_SCOPE, OK]],
+  'chat.scheduleMessage': [[slack({ text: 'x', post_at: Math.floor(Date.now() / 1000) + 86400 }), ...Array(3).fill('SLACK restricted_action')]],
+  'chat.scheduledMessages.list': [[slack(), ...Array(3).fill('SLACK restricted_action')]],
+  'pins.list': [[slack(), OK, NO_SCOPE, OK]],
   'pins.add': [[at(1), NO_MESSAGE, NO_SCOPE, OK]],
   'pins.remove': [[at(1), NO_MESSAGE, NO_SCOPE, 'SLACK no_pin']],
 };
@@ -180,13 +183,15 @@ const SLACK_LISTS = {
   'conversations.info': [{ channel: `#${NAME}` }],
 };
 // These end with a look at the list of channels, so the audit log has no line that names one.
-const SLACK_FROM_LIST = ['conversations.info', 'conversations.open', 'conversations.leave', 'FindChannelName'];
+const SLACK_FROM_LIST = ['conversations.info', 'conversations.open', 'conversations.leave', 'FindChannelName',
+  'chat.scheduleMessage', 'chat.scheduledMessages.list'];
 // The test of an app covers these, and the events of its socket, which events.h lists.
 const SLACK_OF_APP = ['chat.postEphemeral', 'files.completeUploadExternal', 'conversations.create', 'apps.connections.open'];
 const SOCKET_EVENTS = { MESSAGE: 'message', CHANGE: 'message_changed', DELETION: 'message_deleted', REACTION: 'reaction_added',
   REMOVED_REACTION: 'reaction_removed', MENTION: 'app_mention', JOINED: 'member_joined_channel', LEFT: 'member_left_channel',
   COMMAND: 'slash_commands', PRESS: 'interactive' };
 const SLACK_UNRELATED = 'api.test auth.test emoji.list team.info bots.info users.list users.info users.lookupByEmail files.getUploadURLExternal'.split(' ');
+SLACK_UNRELATED.push('apps.manifest.validate', 'chat.deleteScheduledMessage', 'usergroups.list', 'usergroups.users.list', 'users.profile.get');
 
 // The same for IRC. `$` is the channel, and MSGID is one of its messages.
 const EVER = 'timestamp=2000-01-01T00:00:00.000Z timestamp=2999-01-01T00:00:00.000Z 50';

@@ -117,6 +117,7 @@ test("Slack's API lists them, reacts with the longest name, and takes that back 
   const slack = (method, request) => callSlack(node, token, method, request);
   const { emoji } = await slack('emoji.list', {});
   assert.deepEqual([new URL(emoji[name]).pathname, emoji['thumbs-up']], [url, `alias:${name}`]);
+  assert.equal((await fetch(emoji[name], { headers: { authorization: `Bearer xoxb-${token}` } })).status, 200);
   const item = { channel: 'a', timestamp: (await slack('chat.postMessage', { channel: 'a', text: 'hi' })).ts };
   assert.equal((await slack('reactions.remove', { ...item, name })).error, 'no_reaction');
   for (const each of [name, ':thumbs-up:']) assert.equal((await slack('reactions.add', { ...item, name: each })).error, undefined);

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { slackId, tsOf } from '../lib/slack.mjs';
 import {
-  PAYLOAD_BYTES, base64, largeChannels, largeMessages, manyEmoji, people, privateChannels, publicChannel, quotes, send, times,
+  PAYLOAD_BYTES, base64, largeChannels, largeGroups, largeMessages, manyEmoji, people, privateChannels, publicChannel, quotes, send, times,
 } from './states.mjs';
 
 const CALLS = 49;
@@ -90,6 +90,21 @@ export const SLACK_CASES = {
   'reactions.add': onOwnMessages(() => ({ name: 'tada' })),
   'reactions.get': onLargeMessage(1, {}),
   'reactions.remove': onLargeMessage(1, { name: 'tada' }, 'no_reaction'),
+  'chat.scheduleMessage': onOwnMessages(async (member) => ({ ...await largeContent(member), post_at: Date.now() / 1000 + 86400 })),
+  'chat.scheduledMessages.list': async (member) => {
+    const payload = base64(quotes(PAYLOAD_BYTES));
+    const channels = await privateChannels(member, 17);
+    await member.callAll('ScheduleMessage', channels.map((channelId) => ({ message: { channelId, payload }, sendUnixMs: Date.now() + 86_400_000 })));
+    return constant();
+  },
+  'chat.deleteScheduledMessage': async () =>
+    ({ request: { scheduled_message_id: slackId('Q', 'f'.repeat(16)) }, check: ({ error }) => error === 'invalid_scheduled_message_id', calls: CALLS }),
+  'apps.manifest.validate': async () =>
+    ({ request: { manifest: `display_information: {name: a}\nb: [${'{},'.repeat(21_000)}]` }, check: isOk, calls: CALLS }),
+  'usergroups.list': (member) => largeGroups(member).then(() => ({ request: { include_users: true }, check: isOk, calls: CALLS })),
+  'usergroups.users.list': (member) => largeGroups(member).then(([usergroup]) => ({ request: { usergroup }, check: isOk, calls: CALLS })),
+  'users.profile.get': onLargeTeam(([user]) => ({ user })),
+  'pins.list': onLargeMessage(2, {}),
   'pins.add': onLargeMessage(2, {}, 'already_pinned'),
   'pins.remove': onLargeMessage(1, {}, 'no_pin'),
   'chat.delete': onOwnMessages(() => ({})),

@@ -3,16 +3,14 @@
 // one on which Bolt for Python's socket speaks TLS.
 // Long: it needs nginx, the three clients and a network namespace.
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { Team } from '../lib/accounts.mjs';
-import { BUILD, Hopeless, Process, ROOT, until } from '../lib/cluster.mjs';
+import { Hopeless, Process, ROOT, until } from '../lib/cluster.mjs';
 import { exchange } from '../lib/http.mjs';
-import { ROOT_RUNS, needs, runs } from '../lib/needs.mjs';
+import { isInLoopback } from '../lib/loopback.mjs';
+import { needs, runs } from '../lib/needs.mjs';
 import { RECIPES, startProxy } from '../lib/recipes.mjs';
 
 const APPS = join(ROOT, 'tests/integration/slack/apps');
@@ -26,23 +24,6 @@ const CLIENTS = [
     options: () => needs(runs('python3', '-c', 'import importlib.metadata as m; m.version("slack_bolt")'), 'Bolt for Python is missing') },
   { name: 'go', command: ['slack-go-app'], options: () => needs(runs('sh', '-c', 'command -v slack-go-app'), 'slack-go-app is missing') },
 ];
-
-function runInside() {
-  // A chroot allows no user namespace.
-  const hasUsers = runs('unshare', '--map-root-user', 'true');
-  const prefix = hasUsers ? [] : ROOT_RUNS;
-  const unshare = ['unshare', ...hasUsers ? ['--map-root-user'] : [], '--net'];
-  const options = needs(NGINX.program && runs(...prefix, ...unshare, 'ip', 'link', 'set', 'lo', 'up'), 'nginx or network namespaces are missing');
-  test('stock clients, in a network of their own', options, (t) => {
-    const kept = ['PATH', 'PYTHONPATH', 'RAFTOGRAM_TEST_ALL', 'ASAN_OPTIONS', 'TSAN_OPTIONS', 'UBSAN_OPTIONS']
-      .filter((name) => name in process.env).map((name) => `${name}=${process.env[name]}`);
-    const [command, ...args] = [...prefix, 'env', '-i', ...kept, `RAFTOGRAM_BUILD=${BUILD}`, 'RAFTOGRAM_SLACK_INSIDE=1', ...unshare,
-      'sh', '-c', 'ip link set lo up && exec "$@"', 'sh', process.execPath, '--test-reporter=tap', fileURLToPath(import.meta.url)];
-    const { status, stdout, stderr } = spawnSync(command, args, { encoding: 'utf8', maxBuffer: 1 << 26 });
-    assert.equal(status, 0, `${stdout}\n${stderr}`);
-    for (const line of stdout.match(/^# (pass|skipped) .*|# SKIP .*/gm)) t.diagnostic(line);
-  });
-}
 
 function clientTests({ name, command: [program, ...args], options }, site) {
   describe(name, options(), () => {
@@ -110,10 +91,7 @@ function clientTests({ name, command: [program, ...args], options }, site) {
   });
 }
 
-if (!process.env.RAFTOGRAM_SLACK_INSIDE) {
-  runInside();
-} else {
-  assert.deepEqual(Object.keys(networkInterfaces()), ['lo']);
+if (isInLoopback(import.meta.url, 'stock clients', NGINX.program)) {
   describe('behind nginx', () => {
     const site = {};
     before(async () => {

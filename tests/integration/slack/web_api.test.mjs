@@ -136,7 +136,10 @@ test('auth.test, team.info and bots.info agree', async () => {
   assert.deepEqual(self, { ok: true, url: `http://${node.http}/`, team: 'Acme', team_id: self.team_id, user: 'helper',
     user_id: slackId('U', 'helper'), bot_id: slackId('B', 'helper'), app_id: slackId('A', 'helper'), is_enterprise_install: false });
   const { team: info } = await slack('team.info');
-  assert.deepEqual([info.id, info.name, info.icon], [self.team_id, 'Acme', { image_default: true }]);
+  assert.deepEqual([info.id, info.name, info.icon], [self.team_id, 'Acme', {
+    ...Object.fromEntries([34, 44, 68, 88, 102, 132, 230].map((size) => [`image_${size}`, `http://${node.http}/push/icon-192.png`])),
+    image_default: true,
+  }]);
   assert.equal(await errorOf('team.info', { team: 'T0' }), 'team_not_found');
   const { bot } = await slack('bots.info', { bot: self.bot_id });
   assert.deepEqual([bot.id, bot.user_id, bot.name, bot.deleted], [self.bot_id, self.user_id, 'Helper', false]);
