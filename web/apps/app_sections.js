@@ -7,6 +7,7 @@ import { directory } from '../people/directory.js';
 import { make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, copyButton, describe, field, form, input } from '../lib/forms.js';
 import { avatar, nameElement, nameText } from '../people/names.js';
+import { manifestField, manifestNotes } from './manifest_field.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { whenConnected } from '../lib/connection.js';
 
@@ -16,7 +17,8 @@ import { whenConnected } from '../lib/connection.js';
 /** @typedef {import('../admin/admin_account.js').Show} Show */
 
 const SLACK_OFF = 'Slack’s API is turned off on this server, so a Slack bot cannot connect yet. Ask whoever runs your servers to set slack.enabled to true.';
-const URL_IGNORED = 'Many Slack apps ignore SLACK_API_URL, and would send this token to slack.com. Before you start one, set the URL in its code, as “Slack apps” in the manual shows.';
+const URL_IGNORED = 'Many Slack apps ignore SLACK_API_URL, and would send this token to slack.com. Before you start one, point it here, as shown below.';
+const NO_FEATURES = { shortcuts: [], hasHome: false, isAssistant: false };
 
 /** @param {Client} client */
 const slackWarning = (client) => (client.hello?.hasSlack ? null : make('p', { class: 'app-warning' }, SLACK_OFF));
@@ -31,6 +33,32 @@ function fittingRoles(all) {
     ({ role, granted: [...Object.values(channels).flat(), ...cluster, ...conversations] }))
     .filter(({ granted }) => granted.includes('read') && granted.includes('send') && granted.every((permission) => ['read', 'send', 'create'].includes(permission)));
   return fitting.sort((a, b) => a.granted.length - b.granted.length).slice(0, 1).map(({ role }) => role);
+}
+
+/** @param {URL} root */
+function preloadSteps(root) {
+  /** @type {(label: string, text: string) => HTMLElement[]} */
+  const step = (label, text) => [make('p', {}, label), make('pre', { dir: 'ltr' }, text)];
+  return make('div', { class: 'app-preload' },
+    ...step('For a program in Node.js, first run:', `curl -fO ${root}slack/preload.cjs\nexport NODE_OPTIONS="--require $PWD/preload.cjs"`),
+    ...step('For one in Python:', `curl -f --create-dirs -o preload/sitecustomize.py ${root}slack/sitecustomize.py\nexport PYTHONPATH="$PWD/preload"`),
+    make('p', {}, 'In other languages, set the URL in its code, as “Slack apps” in the manual shows.'));
+}
+
+/**
+ * A bot cannot be removed again. So the requests are first made for one that does not exist, which is the last thing
+ * that a node objects to.
+ * @param {Client} client
+ * @param {Partial<import('./manifest_field.js').Manifest>} parts
+ */
+async function tryOut(client, { commands, features }) {
+  const botId = `trial-${crypto.getRandomValues(new Uint32Array(2)).join('')}`;
+  /** @param {any} error */
+  const pass = (error) => { if (error.reason !== 'USER_NOT_FOUND') throw error; };
+  await Promise.all([
+    commands && client.call('SetCommands', { botId, commands }, CALL_OPTIONS).catch(pass),
+    features && client.call('SetAppFeatures', { botId, features }, CALL_OPTIONS).catch(pass),
+  ]);
 }
 
 /**
@@ -48,7 +76,7 @@ async function newVariables(client, userId) {
   return make('div', { class: 'secret' },
     make('p', { class: 'app-warning' }, URL_IGNORED),
     make('p', {}, 'Start the app with these environment variables. Copy them now: they are not shown again.'),
-    variables, copyButton(text, () => window.getSelection()?.selectAllChildren(variables)), slackWarning(client));
+    variables, copyButton(text, () => window.getSelection()?.selectAllChildren(variables)), preloadSteps(root), slackWarning(client));
 }
 
 /**
@@ -88,12 +116,28 @@ function showNewApp({ client, allRoles }, show, onBack) {
   const account = make('fieldset', { class: 'app-account' },
     make('div', { class: 'field-pair' }, field('Display name', name), field('Username', userId, USERNAME_RULE)),
     make('details', { open: roles.read().length === 0 ? '' : null }, make('summary', {}, 'Choose roles'), roles.element));
-  const commands = commandEditor([]);
+  let commands = commandEditor([]);
   /** @type {User | null} */
   let bot = null;
+  const manifestInput = manifestField('optional; in JSON or YAML', (manifest) => {
+    if (!bot) { // an input shows its default until the admin types in it
+      name.defaultValue = manifest.displayName;
+      userId.defaultValue = manifest.botId;
+    }
+    const editor = commandEditor(manifest.commands);
+    commands.element.replaceWith(editor.element);
+    commands = editor;
+  });
+  manifestInput.control.addEventListener('input', () => { userId.required = !manifestInput.control.value.trim(); });
   const action = async () => {
+    const manifest = await manifestInput.read();
     const listed = commands.read();
+    if (!userId.value) throw new Error('Enter a username for the app.');
     if (!bot && roles.read().length === 0) throw new Error('Choose a role. Without one, the app cannot read or write in public channels.');
+    if (manifest) await directory.load(userId.value, 0);
+    const isNew = !directory.account(userId.value);
+    const features = manifest?.features ?? (manifest && !isNew ? NO_FEATURES : undefined);
+    if (manifest) await tryOut(client, { commands: isNew ? listed : undefined, features });
     bot ??= await createBot(client, { userId: userId.value, displayName: name.value.trim(), roles: roles.read() });
     if (!bot) return;
     account.disabled = true;
@@ -101,12 +145,13 @@ function showNewApp({ client, allRoles }, show, onBack) {
     /** @type {(what: string) => (error: unknown) => never} */
     const unfinished = (what) => (error) => { throw new Error(`The bot exists, but ${what}. ${describe(error)} Choose “Add app” again to finish.`); };
     await client.call('SetCommands', { botId, commands: listed }, CALL_OPTIONS).catch(unfinished('its commands are not saved'));
+    if (features) await client.call('SetAppFeatures', { botId, features }, CALL_OPTIONS).catch(unfinished('its features are not saved'));
     const variables = await newVariables(client, botId).catch(unfinished('it has no token yet'));
     const added = backHead(onBack, avatar(botId), nameElement(botId, { withId: true }));
-    show([added.element, section('The app is ready', '', variables)]);
+    show([added.element, section('The app is ready', '', variables, manifestNotes(manifest))]);
     variables.querySelector('button')?.focus();
   };
-  show([head.element, make('section', { class: 'part' }, slackWarning(client), form({ id: 'app-form', submit: 'Add app', action }, account, commands.element))]);
+  show([head.element, make('section', { class: 'part' }, slackWarning(client), form({ id: 'app-form', submit: 'Add app', action }, manifestInput.element, account, commands.element))]);
   head.focus();
 }
 
@@ -147,13 +192,30 @@ export function appsSection(admin, show, { onBack, onChoose }) {
  */
 export function appSections(client, botId) {
   const content = make('div', {}, make('p', { class: 'part-note', role: 'status' }, 'Loading…'));
-  whenConnected(content.firstChild, () => client.call('ListCommands', {}, CALL_OPTIONS)).then(({ commands }) => {
-    const editor = commandEditor(commands.filter((command) => command.botId === botId));
+  /** @param {import('./command_editor.js').Command[]} commands */
+  const showCommands = (commands) => {
+    const editor = commandEditor(commands);
     const action = () => client.call('SetCommands', { botId, commands: editor.read() }, CALL_OPTIONS).then(() => 'Saved.');
     content.replaceChildren(form({ id: 'commands-form', submit: 'Save commands', action, look: '' }, editor.element));
-  }, (error) => setText(content.firstChild, `The commands could not be loaded. ${describe(error)}`));
+  };
+  whenConnected(content.firstChild, () => client.call('ListCommands', {}, CALL_OPTIONS)).then(
+    ({ commands }) => showCommands(commands.filter((command) => command.botId === botId)),
+    (error) => setText(content.firstChild, `The commands could not be loaded. ${describe(error)}`));
+  const manifestInput = manifestField('in JSON or YAML');
+  const applyManifest = async () => {
+    const manifest = await manifestInput.read();
+    if (!manifest) throw new Error('Paste a manifest, or choose its file.');
+    const { commands, features = NO_FEATURES } = manifest;
+    await tryOut(client, { features });
+    await client.call('SetCommands', { botId, commands }, CALL_OPTIONS);
+    showCommands(commands);
+    await client.call('SetAppFeatures', { botId, features }, CALL_OPTIONS);
+    return 'The app is updated.';
+  };
   return [
     section('App', 'Saving commands, even none, makes this bot an app, which can find people and write to them directly. A bot that was written for Slack cannot list its commands itself.', content),
+    section('Manifest', 'A manifest replaces the app’s commands, shortcuts, Home and assistant. Its name, roles and tokens stay.',
+      form({ id: 'manifest-form', submit: 'Apply manifest', action: applyManifest, look: '' }, manifestInput.element)),
     section('Environment variables', 'For a bot that was written for Slack. This creates a token that never expires.',
       form({ id: 'variables-form', submit: 'Create variables', action: () => newVariables(client, botId), look: '' })),
   ];
