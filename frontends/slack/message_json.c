@@ -5,6 +5,8 @@
 #include "blocks/layout.h"
 #include "common/transcript.h"
 #include "markup/markup.h"
+#include "services/assistants/assistants.h"
+#include "services/streams/streams.h"
 #include "slack/objects.h"
 
 #include <strings.h>
@@ -171,18 +173,40 @@ json_t *slack_given_json(const Raftogram__V1__StoredMessage *version, const json
     return members;
 }
 
+/* Its text is what was streamed, without the blocks around it. */
+static json_t *stream_end_json(const json_t *blocks)
+{
+    json_t *text = NULL;
+    for (size_t i = 0; text == NULL && i < json_array_size(blocks); i++) {
+        const json_t *block = json_array_get(blocks, i);
+        if (markup_is(json_object_get(block, "block_id"), STREAM_TEXT_BLOCK_ID)) {
+            text = json_object_get(block, "text");
+        }
+    }
+    return json_pack("{ss,sO*}", "streaming_state", "completed", "text",
+                     json_is_string(text) ? text : NULL);
+}
+
 static json_t *version_json(const struct slack_draft *draft, const json_t *channels)
 {
     const Raftogram__V1__StoredMessage *version =
         draft->edit != NULL ? draft->edit : draft->message;
     json_t *members = slack_given_json(version, channels);
     (void)json_object_del(members, "mrkdwn");
+    const bool is_stream_end =
+        version->streaming_case == RAFTOGRAM__V1__STORED_MESSAGE__STREAMING_IS_STREAM_END;
+    if (is_stream_end) {
+        members = slack_merge(members, stream_end_json(json_object_get(members, "blocks")));
+    } else if (slack_is_streaming(draft)) {
+        members = slack_merge(members, json_pack("{ss,sO*}", "streaming_state", "in_progress",
+                                                 "text", json_object_get(draft->members, "text")));
+    }
     if (json_object_get(members, "text") == NULL) { /* Slack derives one from blocks too */
         members = slack_merge(members, json_object_get(members, "blocks") != NULL
                                            ? text_json(version, channels)
                                            : json_pack("{ss}", "text", ""));
     }
-    if (draft->edit != NULL) {
+    if (draft->edit != NULL && !is_stream_end) {
         members =
             slack_merge(members, json_pack("{s{ss,ss}}", "edited", "user",
                                            slack_id('U', transcript_writer(version)).text, "ts",
@@ -235,6 +259,9 @@ json_t *slack_message_json(const struct slack_draft *draft, const json_t *channe
                                              "This message was deleted.", "hidden", true));
     }
     object = slack_merge(object, version_json(draft, channels));
+    if (assistants_is_new_chat(bytes_of_text(message->client_message_id))) {
+        object = slack_merge(object, json_pack("{ss}", "subtype", "assistant_app_thread"));
+    }
     if (message->n_files > 0) {
         object = slack_merge(object, files_json(message, base_url));
     }

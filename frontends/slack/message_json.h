@@ -9,10 +9,16 @@ struct slack_draft {
     Raftogram__V1__StoredMessage *edit; /* the latest; NULL: there is none */
     /* These two may be NULL. */
     json_t *reactions; /* Slack's objects, by their names */
-    json_t *members;   /* further ones, about its thread and its pin */
+    json_t *members;   /* further ones, about its thread and its pin, and a growing text */
     uint32_t ts_offset;
     bool is_from_bot;
 };
+
+static inline bool slack_is_streaming(const struct slack_draft *draft)
+{
+    return draft->edit == NULL &&
+           draft->message->streaming_case == RAFTOGRAM__V1__STORED_MESSAGE__STREAMING_IS_STREAMING;
+}
 
 /* Appends a message's text in Slack's markup. Only those whom `entry` really mentions become
  * references. `channels` has what stands in the angle brackets for each id that may follow "#". */

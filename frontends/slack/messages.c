@@ -7,6 +7,7 @@
 #include "common/transcript.h"
 #include "markup/markup.h"
 #include "markup/plain.h"
+#include "raftogram/v1/apps.pb-c.h"
 #include "slack/message_json.h"
 #include "slack/objects.h"
 
@@ -16,6 +17,7 @@
 #define RELATED_PAGES_MAX 20         /* of edits and reactions */
 #define FIRST_RELATED_PAGES_MAX 1000 /* for the first message, which cannot be left out */
 #define ROOTS_MAX 100                /* that are not in the list */
+#define STREAMS_MAX 100              /* older answers that still grow have their first text */
 #define CHANNELS_MAX 32              /* further words after a "#" stay text */
 #define ITEM_BYTES 2048              /* the memory of a message's JSON, apart from its content */
 #define REACTION_BYTES 512
@@ -441,6 +443,53 @@ static void read_threads(struct exchange *exchange)
     exchange_call(exchange, DISPATCH_GET_THREADS, &get.base, on_threads);
 }
 
+/* ---- answers that still grow ---- */
+
+static void read_related(struct exchange *exchange, const char *page_token);
+
+static void on_streams(struct exchange *exchange)
+{
+    struct slack_drafts *drafts = drafts_of(exchange);
+    if (!has_response(exchange)) {
+        return;
+    }
+    const Raftogram__V1__ReadStreamsResponse *found = exchange->response;
+    for (size_t i = 0; i < found->n_updates; i++) {
+        struct slack_draft *draft = find_draft(drafts, found->updates[i]->sequence);
+        if (draft != NULL && !found->updates[i]->has_ended) {
+            add_members(drafts, draft, json_pack("{ss}", "text", found->updates[i]->text));
+            charge(drafts, 2 * strlen(found->updates[i]->text));
+        }
+    }
+    read_related(exchange, "");
+}
+
+/* This comes before the edits, so that an answer which ends in between has its final text. */
+static void read_streams(struct exchange *exchange)
+{
+    const struct slack_messages *messages = exchange->owner;
+    const struct slack_drafts *drafts = messages->drafts;
+    const bool is_ascending = drafts->targets[0] < drafts->targets[drafts->count - 1];
+    Raftogram__V1__StreamCursor cursors[STREAMS_MAX];
+    Raftogram__V1__StreamCursor *list[STREAMS_MAX];
+    Raftogram__V1__ReadStreamsRequest read = RAFTOGRAM__V1__READ_STREAMS_REQUEST__INIT;
+    read.channel_id = messages->channel->channel_id;
+    read.cursors = list;
+    for (size_t i = 0; i < drafts->count && read.n_cursors < STREAMS_MAX; i++) {
+        const struct slack_draft *draft = &drafts->items[is_ascending ? drafts->count - 1 - i : i];
+        if (slack_is_streaming(draft)) {
+            list[read.n_cursors] = &cursors[read.n_cursors];
+            raftogram__v1__stream_cursor__init(list[read.n_cursors]);
+            list[read.n_cursors++]->sequence = draft->message->sequence;
+        }
+    }
+    if (read.n_cursors > 0 && messages->as_of == UINT64_MAX) {
+        exchange_call(exchange, DISPATCH_READ_STREAMS, &read.base, on_streams);
+    } else {
+        read_related(exchange, "");
+    }
+}
+
 /* ---- edits and reactions ---- */
 
 static void take_reaction(struct slack_drafts *drafts, struct slack_draft *draft,
@@ -486,8 +535,6 @@ static bool advance(struct slack_drafts *drafts, uint64_t sequence)
     }
     return drafts->at < drafts->count;
 }
-
-static void read_related(struct exchange *exchange, const char *page_token);
 
 /* They come in the order of the targets. */
 static void on_related(struct exchange *exchange)
@@ -574,7 +621,7 @@ void slack_describe_messages(struct exchange *exchange, struct slack_messages *m
         /* A chain never ends inside the function that starts it. */
         lookup_before(exchange, messages->channel->channel_id, 1, 1, end_without_memory);
     } else if (messages->as_of != 0) {
-        read_related(exchange, "");
+        read_streams(exchange);
     } else {
         begin_roots(exchange);
     }

@@ -226,7 +226,9 @@ static struct slack_problem read_json(struct bytes text, json_t *out)
 static bool holds_json(const char *name)
 {
     return strcmp(name, "attachments") == 0 || strcmp(name, "blocks") == 0 ||
-           strcmp(name, "view") == 0 || strcmp(name, "files") == 0 || strcmp(name, "metadata") == 0;
+           strcmp(name, "view") == 0 || strcmp(name, "chunks") == 0 ||
+           strcmp(name, "loading_messages") == 0 || strcmp(name, "prompts") == 0 ||
+           strcmp(name, "files") == 0 || strcmp(name, "metadata") == 0;
 }
 
 /* Returns a new reference; NULL without memory. */

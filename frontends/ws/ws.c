@@ -113,15 +113,16 @@ void ws_regulate(struct ws *ws)
     }
     size_t reads_max = ws->recent_bytes > WS_LARGE_BYTES ? WS_LARGE_READS_PAUSE : WS_READS_PAUSE;
     bool was_paused = ws->is_paused;
-    ws->is_paused = ws->close_code == 0 && (ws->session.login != NULL || ws->pause != NULL ||
-                                            ws->calls >= WS_CALLS_PAUSE || ws->reads >= reads_max ||
-                                            ws_backlog(ws) >= WS_BACKLOG_PAUSE);
+    ws->is_paused =
+        ws->close_code == 0 && (ws->session.login != NULL || ws->pause != NULL ||
+                                ws->calls >= WS_CALLS_PAUSE || ws->reads >= reads_max ||
+                                ws->waits >= WS_WAITS_PAUSE || ws_backlog(ws) >= WS_BACKLOG_PAUSE);
     if (was_paused && !ws->is_paused) {
         note_heard(ws); /* reading was paused here; the client was not silent */
         ws->message_progress_ns = ws->last_received_ns;
         net_resume(ws->net);
     }
-    if (ws->close_code != 0 && !ws->is_close_sent && ws->calls == 0 &&
+    if (ws->close_code != 0 && !ws->is_close_sent && ws->calls == ws->waits &&
         ws->subscription_count == 0) {
         ws_write_close(ws, ws->close_code, ws->close_reason);
     }

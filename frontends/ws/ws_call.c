@@ -167,6 +167,7 @@ struct ws_call {
     struct ws_reply reply;
     struct buf answer;
     struct ordered_call place;
+    bool may_wait;
     bool wants_tag;
     char held_tag[WS_TAG_BYTES]; /* of the result that the client has; zeroes: none */
 };
@@ -267,7 +268,7 @@ static void finish_call(struct client_call *base)
     if (!base->dispatch.method->has_effects) {
         size_t faded_bytes = ws->recent_bytes - ws->recent_bytes / FADING_PART;
         ws->recent_bytes = call->answer.size > faded_bytes ? call->answer.size : faded_bytes;
-        ws->reads--;
+        *(call->may_wait ? &ws->waits : &ws->reads) -= 1;
     }
     if (may_leave_out(call) && call->answer.size > SMALL_ANSWER_BYTES &&
         batch->text.size + call->answer.size > WS_BATCH_BYTES_MAX) {
@@ -283,6 +284,17 @@ static void finish_call(struct client_call *base)
     release_check(call->reply.check);
     ws_batch_release(batch);
     ws_regulate(ws);
+}
+
+static bool has_wait(const ProtobufCMessage *request)
+{
+    const ProtobufCFieldDescriptor *field =
+        protobuf_c_message_descriptor_get_field_by_name(request->descriptor, "wait_ms");
+    uint32_t wait_ms = 0;
+    if (field != NULL && field->type == PROTOBUF_C_TYPE_UINT32) {
+        memcpy(&wait_ms, (const char *)request + field->offset, sizeof(wait_ms));
+    }
+    return wait_ms > 0;
 }
 
 /* Starts a call. Takes ownership of the request message and the reply. `envelope` is the JSON-RPC
@@ -326,7 +338,8 @@ static bool submit(struct ws_reply *reply, const struct dispatch_method *method,
         reply->batch->waiting++;
     }
     ws->calls++;
-    ws->reads += !method->has_effects;
+    call->may_wait = !method->has_effects && has_wait(request);
+    *(call->may_wait ? &ws->waits : &ws->reads) += !method->has_effects;
     const json_t *params = json_object_get(envelope, "params");
     const char *trace = json_string_value(json_object_get(params, "traceparent"));
     dispatch_call_set_trace(&base->dispatch, bytes_of_text(trace != NULL ? trace : ""));

@@ -26,6 +26,8 @@
 /* The same limit for reads, whose responses may be large, and for reads after one that was. */
 #define WS_READS_PAUSE 32
 #define WS_LARGE_READS_PAUSE 4
+/* For reads with wait_ms. Dispatch parks fewer, so those that it has parked never cause a pause. */
+#define WS_WAITS_PAUSE 40
 /* A batch may exceed WS_CALLS_MAX up to here. Further calls are RESOURCE_EXHAUSTED. */
 #define WS_CALLS_MAX 512
 #define WS_LARGE_BYTES (64u << 10)
@@ -66,6 +68,7 @@ struct ws {
     size_t calls;
     struct call_order order;
     size_t reads;        /* those of the calls that have no effects */
+    size_t waits;        /* reads with wait_ms count here instead; a close does not wait for them */
     size_t recent_bytes; /* the largest recent response to a read; it fades with each one */
 
     struct feed feed;

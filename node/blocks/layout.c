@@ -43,7 +43,7 @@ int layout_encode(json_t *layout, struct buf *out, const char **error)
     return buf_failed(out) ? ERR_NOMEM : out->size > LAYOUT_BYTES_MAX ? ERR_FULL : 0;
 }
 
-static void shorten(struct buf *text, size_t size_max)
+void layout_shorten(struct buf *text, size_t size_max)
 {
     if (text->size <= size_max) {
         return;
@@ -109,8 +109,8 @@ int layout_derive(Raftogram__V1__SendMessageRequest *request, size_t payload_byt
     struct slack_content content = {.has_layout = true};
     const char *refusal = slack_content_read(&content, layout);
     if (layout_is_drawn(layout)) {
-        shorten(&content.text,
-                payload_bytes_max < LAYOUT_BYTES_MAX ? payload_bytes_max : LAYOUT_BYTES_MAX);
+        layout_shorten(&content.text,
+                       payload_bytes_max < LAYOUT_BYTES_MAX ? payload_bytes_max : LAYOUT_BYTES_MAX);
     }
     struct buf stored = {0};
     rc = layout_encode(layout, &stored, error);

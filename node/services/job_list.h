@@ -15,6 +15,7 @@ extern const struct leader_job *const guests_jobs[];
 extern const struct leader_job *const people_jobs[];
 extern const struct leader_job *const scheduled_jobs[];
 extern const struct leader_job *const slack_jobs[];
+extern const struct leader_job *const streams_jobs[];
 extern const struct leader_job *const trash_jobs[];
 extern const struct leader_job *const views_jobs[];
 

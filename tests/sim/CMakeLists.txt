@@ -36,6 +36,10 @@ file(GLOB_RECURSE NODE_SIM_NODE_SOURCES CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/no
 list(REMOVE_ITEM NODE_SIM_NODE_SOURCES ${CMAKE_SOURCE_DIR}/node/base/mailbox.c # node_sim_mailbox.c
                                        ${CMAKE_SOURCE_DIR}/node/base/gzip.c)
 list(APPEND NODE_SIM_NODE_SOURCES ${CMAKE_SOURCE_DIR}/node/peer/wire.c)
+# What the job end_streams needs to compose an answer.
+foreach(part streams/answer streams/final_edit attention/mentions attention/mention_text)
+  list(APPEND NODE_SIM_NODE_SOURCES ${CMAKE_SOURCE_DIR}/node/services/${part}.c)
+endforeach()
 file(GLOB NODE_SIM_SOURCES CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/node_sim*.c
      ${CMAKE_CURRENT_SOURCE_DIR}/generators/*.c)
 add_executable(raftogram-sim ${NODE_SIM_SOURCES} ${NODE_SIM_NODE_SOURCES}
@@ -44,7 +48,8 @@ raftogram_target(raftogram-sim)
 target_include_directories(raftogram-sim PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}
                            ${CMAKE_CURRENT_SOURCE_DIR}/.. ${CMAKE_SOURCE_DIR}/node)
 target_compile_options(raftogram-sim PRIVATE -include ${CMAKE_CURRENT_SOURCE_DIR}/node_sim_bounds.h)
-target_link_libraries(raftogram-sim PRIVATE PkgConfig::XXHASH PkgConfig::LMDB PkgConfig::LIBCRYPTO Threads::Threads)
+target_link_libraries(raftogram-sim PRIVATE raftogram_blocks raftogram_proto
+                      PkgConfig::XXHASH PkgConfig::LMDB PkgConfig::LIBCRYPTO Threads::Threads)
 target_link_options(raftogram-sim PRIVATE LINKER:--wrap=node_try_first_use) # node_sim_withheld.c
 
 # The seeds that once failed, and 500 fixed ones. ./do sim takes new seeds each time.

@@ -5,6 +5,7 @@ import { newId } from './app_dialog.js';
 import { dateOf, drawEach, imageLink, linkNodes, unescaped, wordNodes } from './inline.js';
 import { isObject, objectsOf, rowOf, stringOf, textOf } from './json.js';
 import { richNodes, tableElement } from './rich_text.js';
+import { planElement, taskElement } from './tasks.js';
 import { markdownElement, mrkdwnNodes, objectNodes, paragraph } from './texts.js';
 
 /** @typedef {import('./json.js').Json} Json */
@@ -61,6 +62,8 @@ const BLOCKS = {
   markdown: ({ text }, { budget }) => markdownElement(textOf(text), budget),
   table: (block, { budget }) => tableElement(block, budget),
   image: imageOf,
+  plan: planElement,
+  task_card: taskElement,
   video: (block) => imageLink(block.title_url ?? block.video_url, textOf(block.title) || 'Video'),
 };
 

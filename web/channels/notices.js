@@ -79,7 +79,7 @@ export class Notices {
     const isMuted = this.#memory.isMuted(channelId);
     const tellsAll = channels.get(channelId)?.isDirect || (this.#memory.noticeLevelIn(channelId) === 'all' && !isAttended());
     const isCounted = !message.isThreadOnly && channels.isListed(channelId) && !isMuted && (reason !== 'REPLY' || tellsAll);
-    const isOld = Number(message.timestampUnixMs) < Date.now() - RECENT_MS;
+    const isOld = !message.isStreaming && Number(message.timestampUnixMs) < Date.now() - RECENT_MS;
     const passesMute = reason === 'MENTION' && this.#isPushed; // as it does for push
     if (isCounted || isOld || !areNoticesOn() || (isMuted && !passesMute)) return;
     const [me, sequence, place] = [this.#person.name, Number(message.sequence), placeOf(channelId, message)];
@@ -168,9 +168,10 @@ export class Notices {
       while (progress.seen < progress.last) {
         const { seen, last } = progress;
         const after = Math.max(seen, this.#readUpTo(channel));
-        const { messages } = await scanHistory(this.#client, channel.channelId, after, last);
+        const { messages, ends } = await scanHistory(this.#client, channel.channelId, after, last);
+        const complete = [...messages.filter(({ isStreaming }) => !isStreaming), ...ends.filter(({ targetSequence }) => Number(targetSequence) > this.#readUpTo(channel))];
         progress.seen = last;
-        await this.#tell(channel, progress, messages, last);
+        await this.#tell(channel, progress, complete.sort((a, b) => b.sequence - a.sequence), last);
       }
     } catch {
       // The channel's next change tries again.
@@ -195,7 +196,7 @@ export class Notices {
       const message = Number(mention?.sequence) > done ? mention
         : wantsAll && Number(news[0].sequence) > Math.max(done, ordinary) ? news[0] : null;
       if (message) await this.#claims.claim(me, channelId, 'all', Number(news[0].sequence));
-      return message;
+      return message?.isStreamEnd ? { ...message, sequence: message.targetSequence } : message;
     });
     if (!chosen || await this.#isSilent(me)) return;
     const range = { first: Number(news.at(-1).sequence), last: Number(news[0].sequence) };

@@ -58,7 +58,7 @@ export const LABELS = new Map(Object.entries({
   'Sending a test': 'TestMail TestPush',
   'Running a command': 'RunCommand',
   'Pressing a button': 'PressButton',
-  'Using an app': 'UseElement UseView RunShortcut',
+  'Using an app': 'UseElement UseView RunShortcut StartAssistantThread',
 }).flatMap(([label, methods]) => methods.split(' ').map((method) => [method, label])));
 
 /** @type {{client: Client, notify: Notify} | undefined} */

@@ -143,11 +143,12 @@ export class Story {
       reactions.get(text).push({ authorId, senderId, sequence });
     }
     const last = edits.at(-1);
+    const versions = edits[0]?.isStreamEnd ? edits : [message, ...edits];
     const changes = isDeleted ? { text: '', payload: undefined, files: [], buttons: [], layout: undefined }
       : last && { text: last.text, payload: last.payload, mentioned: last.mentioned, buttons: last.buttons, layout: last.layout };
     return {
-      message: changes ? { ...message, ...changes } : message,
-      versions: edits.length > 0 ? [message, ...edits] : [],
+      message: changes ? { ...message, ...changes, ...message.isStreaming && { isStreaming: false } } : message,
+      versions: versions.length > 1 ? versions : [],
       editorId: editorOf(last ?? message, message),
       isDeleted,
       reactions: [...reactions].map(([text, people]) => ({ text, people })),

@@ -7,6 +7,7 @@ import { editorOf, isPlain } from '../lib/story.js';
 /**
  * @typedef {object} Scan
  * @property {(Message & {editorId: string})[]} messages `editorId` wrote the current text, if the author did not
+ * @property {Message[]} ends the final EDITs of streamed answers that began before the range
  * @property {Set<number>} changed the messages that the range edits or deletes, also earlier ones
  * @property {boolean} isWhole
  */
@@ -39,10 +40,11 @@ export async function scanHistory(client, channelId, after, last) {
       if (message.kind === 'EDIT' || message.kind === 'DELETE') changed.add(Number(message.targetSequence));
       if (!isPlain(message) || message.isDeleted || Number(message.sequence) <= after) continue;
       const newest = edits.get(message.sequence) ?? message;
-      messages.push({ ...message, text: newest.text, mentioned: newest.mentioned, editorId: editorOf(newest, message) });
+      messages.push({ ...message, text: newest.text, mentioned: newest.mentioned, editorId: editorOf(newest, message), ...message.isStreaming && { isStreaming: newest === message } });
     }
   }
-  return { messages, changed, isWhole: end <= after };
+  const ends = [...edits.values()].filter(({ isStreamEnd, targetSequence }) => isStreamEnd && Number(targetSequence) <= after);
+  return { messages, ends, changed, isWhole: end <= after };
 }
 
 /**

@@ -73,6 +73,8 @@ export class MessageRows {
   #channelOf;
   /** @type {(sequence: number) => {isPinned: boolean, isSaved: boolean} | null} null: neither is offered */
   flagsOf = () => null;
+  /** @type {(sequence: number) => string} what an assistant calls its thread */
+  titleOf = () => '';
   hasShortcuts = false; // some app has one for messages
   /** @type {WeakMap<Element, Row>} */
   #byElement = new WeakMap();
@@ -144,7 +146,7 @@ export class MessageRows {
       place: { channelId: transcript.channelId },
       isOwn: this.#memory.isOwn(message),
       may: { answer: canSend, post: this.#allows('post'), edit: canEdit, delete: canDelete, isInThread: thread > 0, hasThreads: threads.areApart(), shortcut: this.hasShortcuts, ...keeping },
-      flags: [this.#originOf(row), flags?.isPinned && 'Pinned', flags?.isSaved && 'Saved for later'].filter(Boolean).join(' · '),
+      flags: [this.titleOf(sequence) !== message.text && this.titleOf(sequence), this.#originOf(row), flags?.isPinned && 'Pinned', flags?.isSaved && 'Saved for later'].filter(Boolean).join(' · '),
       me: this.#person.name,
       quote: isQuoting ? { ...transcript.quoteOf(target), link: (root ? threadHash : messageHash)(transcript.channelId, root || target), isThread: root > 0 } : null,
       threadLink: sequence === thread || message.threadSequence ? '' : threadHash(transcript.channelId, sequence),

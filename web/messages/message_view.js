@@ -32,7 +32,11 @@ const ONLY_SIGNS = new RegExp(String.raw`^(?:(?:\p{Extended_Pictographic}${SIGN_
 /** @typedef {(box: HTMLElement, place: any, message: any, plain: () => HTMLElement | null) => void} ShowBlocks `plain` draws its text */
 
 // apps/apps.js and views/views_start.js draw them.
-export const botButtons = { elementOf: /** @type {(place: any, message: any) => HTMLElement | null} */ (() => null), showBlocks: /** @type {ShowBlocks} */ (() => {}) };
+export const botButtons = {
+  elementOf: /** @type {(place: any, message: any) => HTMLElement | null} */ (() => null),
+  showBlocks: /** @type {ShowBlocks} */ (() => {}),
+  showStream: /** @type {(box: HTMLElement, channelId: string, sequence: string) => unknown} */ (() => {}),
+};
 
 // The buttons that a node derives from blocks lack their rows and their `confirm`, and are never shown.
 export const hasBlocks = ({ layout = '' }) => /"(blocks|attachments)"\s*:\s*\[\s*\{/.test(layout);
@@ -256,6 +260,12 @@ export function memberChangeElement({ sequence, kind, authorId, text: memberId =
     make('p', {}, nameElement(authorId), ...words, ' ', make('time', { datetime: date.toISOString(), title: fullTime(date) }, dayAndTime(date))));
 }
 
+function streamBox({ channelId }, message, me) {
+  const box = make('div', { class: 'stream', 'aria-busy': 'true' }, contentOf({ ...message, text: message.text || '…' }, me));
+  botButtons.showStream(box, channelId, message.sequence);
+  return box;
+}
+
 function pendingNote({ note, discard }) {
   const button = discard && make('button', { type: 'button', class: 'text-button' }, 'Discard');
   button?.addEventListener('click', discard);
@@ -301,7 +311,8 @@ export function fillMessage(element, { view, place, isOwn, may, me, quote, threa
   const isRich = hasBlocks(message);
   const shown = setParts(body.firstChild, [
     ['quote', quoted, () => quoteOf(quote, quoted)],
-    ['text', isDeleted ? `deleted ${isErased}` : !isRich && version, () => (isDeleted ? tombstone(isErased) : editedContent(view, me))],
+    ['text', isDeleted ? `deleted ${isErased}` : !isRich && !message.isStreaming && version, () => (isDeleted ? tombstone(isErased) : editedContent(view, me))],
+    ['stream', Boolean(message.isStreaming), () => streamBox(place, message, me)],
     ['blocks', isRich, () => make('div', { class: 'bot-layout' })], // it outlasts edits, with what was typed into it
     ['files', message.files?.length > 0, () => attachmentsElement(message.files)],
     ['previews', LINK_WITH_PLACE.test(message.text ?? '') && version, () => { previews = make('div'); return previews; }],

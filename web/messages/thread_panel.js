@@ -11,6 +11,7 @@ import { Thread } from './thread.js';
 import { ThreadReading } from './thread_reading.js';
 import { TimelineBar } from './timeline_bar.js';
 import { labelOf } from '../people/channel_names.js';
+import { directory } from '../people/directory.js';
 import { refusalOf } from '../policy/rules.js';
 import { isInField, placeFocus } from '../lib/typing_focus.js';
 import { Panel, isPhone, threadCovers } from '../lib/panel.js';
@@ -119,7 +120,7 @@ export class ThreadPanel {
       this.#thread?.receive(/** @type {CustomEvent} */ (event).detail);
       if (this.#thread?.rows.at(-1) !== last) this.#reading?.mayMiss();
     });
-    afterChange(() => tab.isConnected, () => this.follow());
+    afterChange(() => [tab.isConnected, directory.version], () => this.follow());
     watch(() => actions.all('follow'), async (pending, before = []) => {
       if (pending.length < before.length) await this.#thread?.refresh();
       this.follow();
@@ -359,7 +360,8 @@ export class ThreadPanel {
       rows,
       listedAfter,
       top: rows.find(({ element }) => endOf(element) > scrollTop)?.sequence ?? Infinity,
-      seen: rows.findLast(({ message, element }) => message.threadSequence && endOf(element) <= scrollTop + clientHeight)?.sequence ?? 0,
+      // Whoever leaves while an answer grows is notified of its end.
+      seen: rows.findLast(({ message, element }) => message.threadSequence && !(message.isStreaming && element.querySelector('.stream')) && endOf(element) <= scrollTop + clientHeight)?.sequence ?? 0,
       summary,
       isWatched: isAttended() && clientHeight > 0,
     });
@@ -411,7 +413,8 @@ export class ThreadPanel {
     const { channelId } = this.#timeline;
     setText(this.#channel, labelOf({ name: this.#channels.nameOf(channelId), isPrivate: this.#channels.isPrivate(channelId) }));
     const [first] = thread.rows;
-    setExcerpt(this.#subject, thread.hasFirst ? attributedWords(first.transcript.viewOf(first.message)) : '');
+    setExcerpt(this.#subject, thread.hasFirst ? this.#timeline.rows.titleOf(first.sequence) || attributedWords(first.transcript.viewOf(first.message)) : '');
+    this.#lookForBots(thread);
     setText(this.#note, state === 'loading' ? (tab.isConnected ? 'Loading…' : WAITING) : state === 'failed' ? `The replies could not be loaded: ${explain(/** @type {any} */ (thread.error))}.` : this.#isKept ? 'Not up to date' : '');
     setText(this.#more, state === 'failed' ? 'Retry' : 'Show later replies');
     this.#gone.hidden = thread.hasFirst || state === 'loading' || state === 'failed';
@@ -426,6 +429,13 @@ export class ThreadPanel {
     if (this.#isAtBottom) this.#stayAtBottom();
     else this.#measure();
     this.#markRead();
+  }
+
+  /** @param {Thread} thread A bot may show its status above the message box. */
+  #lookForBots({ rows, sequence }) {
+    const { isDirect, memberIds } = this.#channels.get(this.#timeline.channelId) ?? {};
+    const ids = isDirect ? memberIds : rows.flatMap(({ message }) => [...message.isFromHook ? [] : [message.authorId], ...message.mentioned?.userIds ?? []]);
+    if ([...new Set(ids)].some((id) => directory.appearance(id).isBot)) this.#timeline.dispatchEvent(new CustomEvent('botthread', { detail: { root: sequence, box: this.#box } }));
   }
 
   #measure() {

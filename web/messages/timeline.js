@@ -51,7 +51,8 @@ const EARLY_MAX = 1000; // live messages that wait for the opening
 
 // Events: `messages`, with the live ones as its detail; `change`, when a message may read differently or the channel
 // has closed; `redraw`, when the user's permissions have changed; `marks`, when read marks may have moved; `thread`, with
-// {channelId, root}, when the user has read or followed one; `erased`, with messages that were read again as deleted.
+// {channelId, root}, when the user has read or followed one; `erased`, with messages that were read again as deleted; `botthread`, with
+// {root, box}, when the open thread involves a bot.
 export class Timeline extends EventTarget {
   rows; // creates and fills them, also for a thread
   threadRows = () => []; // those of the open thread
@@ -652,7 +653,8 @@ export class Timeline extends EventTarget {
     if (written.some(hasRow)) this.#reading.mayMiss();
     if (wasAtEnd && (this.#isAtBottom || this.#items.length + written.length <= WINDOW_MAX)) {
       this.#append(messages);
-      if (this.#isAtBottom) this.#announce(written.filter((message) => hasRow(message) || Number(message.threadSequence) === threadInAddress()));
+      if (this.#isAtBottom) this.#announce(messages.filter((message) => (message.isStreamEnd ? !message.isThreadOnly || threadInAddress()
+        : isPlain(message) && !message.isStreaming && (hasRow(message) || Number(message.threadSequence) === threadInAddress()))));
     }
     this.dispatchEvent(new CustomEvent('messages', { detail: messages }));
     this.scheduleSettle();

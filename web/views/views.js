@@ -1,4 +1,6 @@
 // The part that draws apps' blocks and views.
+import { Assistants } from '../assistants/assistants.js';
+import { Streams } from '../streams/streams.js';
 import { openAppList } from './app_list.js';
 import { Home } from './home.js';
 import { Layouts } from './layouts.js';
@@ -15,8 +17,13 @@ export class Views {
     this.triggers = new Triggers(parts);
     this.home = new Home(parts);
     this.shortcuts = new Shortcuts(parts);
+    this.streams = new Streams(parts);
+    this.assistants = new Assistants(parts);
     parts.apps.onRefresh = () => { for (const follower of [this.layouts, this.home, this.shortcuts]) follower.refresh(); };
   }
+
+  /** @param {string} botId with whom the open conversation is; empty: with none */
+  enter(botId) { for (const follower of [this.home, this.assistants]) follower.enter(botId); }
 
   browse() { openAppList(this.#parts, this); }
 }

@@ -6,7 +6,7 @@ import { directory } from '../people/directory.js';
 import { afterChange, follow, watch } from '../store/effects.js';
 import { session, tab } from '../store/state.js';
 
-const sheet = ['../lib/dialogs.css', './views.css'].map((path) => new URL(path, import.meta.url));
+const sheet = ['../lib/dialogs.css', './views.css', '../assistants/assistants.css'].map((path) => new URL(path, import.meta.url));
 const [withPart, withPartQuietly] = [false, true].map((isOptional) => onDemand(() => import('./views.js'), { sheet, isOptional }));
 
 /** @type {import('../app.js').Parts} */
@@ -38,7 +38,9 @@ export function startViews(all) {
   watch(() => {
     const { isDirect, memberIds } = channels.open ?? {};
     return (!tab.isLocked && isDirect && memberIds.length === 2 && memberIds.find((/** @type {string} */ id) => id !== tab.name && directory.appearance(id).isBot)) || '';
-  }, (botId) => (views ? views.home.enter(botId) : withViews(({ home }) => home.enter(botId), true)), '');
+  }, (botId) => (views ? views.enter(botId) : withViews((loaded) => loaded.enter(botId), true)), '');
+  timeline.addEventListener('botthread', (event) => withViews(({ assistants }) => assistants.enterThread(/** @type {CustomEvent} */ (event).detail), true));
+  botButtons.showStream = (...box) => withViews(({ streams }) => streams.show(...box), true);
   botButtons.showBlocks = (box, place, message, plain) => {
     if (views) return views.layouts.show(box, place, message, plain);
     box.replaceChildren(plain() ?? '');

@@ -1345,12 +1345,16 @@ func (x *ReadInteractionResponse) GetThreadUnixMs() int64 {
 }
 
 type AppendStreamRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	ChannelId     string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
-	Sequence      uint64                 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"` // of the answer
-	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	ChannelId       string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	Sequence        uint64                 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"` // of the answer
+	Text            string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	Chunks          string                 `protobuf:"bytes,4,opt,name=chunks,proto3" json:"chunks,omitempty"`                                            // JSON of up to 24 KiB: a list of Slack's `task_update`, `plan_update` and `blocks` chunks
+	ClientMessageId string                 `protobuf:"bytes,5,opt,name=client_message_id,json=clientMessageId,proto3" json:"client_message_id,omitempty"` // non-empty: a repeat is deduplicated
+	ReplacesText    bool                   `protobuf:"varint,6,opt,name=replaces_text,json=replacesText,proto3" json:"replaces_text,omitempty"`           // `text` takes the place of all earlier text
+	IsMarkdown      bool                   `protobuf:"varint,7,opt,name=is_markdown,json=isMarkdown,proto3" json:"is_markdown,omitempty"`                 // the whole answer is read like Slack's `markdown` block, in which "<@U...>" mentions
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *AppendStreamRequest) Reset() {
@@ -1404,6 +1408,34 @@ func (x *AppendStreamRequest) GetText() string {
 	return ""
 }
 
+func (x *AppendStreamRequest) GetChunks() string {
+	if x != nil {
+		return x.Chunks
+	}
+	return ""
+}
+
+func (x *AppendStreamRequest) GetClientMessageId() string {
+	if x != nil {
+		return x.ClientMessageId
+	}
+	return ""
+}
+
+func (x *AppendStreamRequest) GetReplacesText() bool {
+	if x != nil {
+		return x.ReplacesText
+	}
+	return false
+}
+
+func (x *AppendStreamRequest) GetIsMarkdown() bool {
+	if x != nil {
+		return x.IsMarkdown
+	}
+	return false
+}
+
 type AppendStreamResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -1441,13 +1473,16 @@ func (*AppendStreamResponse) Descriptor() ([]byte, []int) {
 }
 
 type StopStreamRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	ChannelId     string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
-	Sequence      uint64                 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`     // a last piece
-	Layout        string                 `protobuf:"bytes,4,opt,name=layout,proto3" json:"layout,omitempty"` // blocks that follow the text, and metadata
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	ChannelId       string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	Sequence        uint64                 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"` // of the answer
+	Text            string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`          // with `chunks`, a last piece
+	Layout          string                 `protobuf:"bytes,4,opt,name=layout,proto3" json:"layout,omitempty"`      // as in SendMessage: `blocks` that follow the text, and `metadata`
+	Chunks          string                 `protobuf:"bytes,5,opt,name=chunks,proto3" json:"chunks,omitempty"`
+	ClientMessageId string                 `protobuf:"bytes,6,opt,name=client_message_id,json=clientMessageId,proto3" json:"client_message_id,omitempty"` // non-empty: a repeat is deduplicated
+	Mentioned       *Mentioned             `protobuf:"bytes,7,opt,name=mentioned,proto3" json:"mentioned,omitempty"`                                      // absent: the final text decides
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *StopStreamRequest) Reset() {
@@ -1508,8 +1543,30 @@ func (x *StopStreamRequest) GetLayout() string {
 	return ""
 }
 
+func (x *StopStreamRequest) GetChunks() string {
+	if x != nil {
+		return x.Chunks
+	}
+	return ""
+}
+
+func (x *StopStreamRequest) GetClientMessageId() string {
+	if x != nil {
+		return x.ClientMessageId
+	}
+	return ""
+}
+
+func (x *StopStreamRequest) GetMentioned() *Mentioned {
+	if x != nil {
+		return x.Mentioned
+	}
+	return nil
+}
+
 type StopStreamResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sequence      uint64                 `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"` // of the EDIT
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1544,16 +1601,77 @@ func (*StopStreamResponse) Descriptor() ([]byte, []int) {
 	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{21}
 }
 
+func (x *StopStreamResponse) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+type StreamCursor struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sequence      uint64                 `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"` // of the answer
+	Offset        uint64                 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`     // from its last update; 0 at first
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StreamCursor) Reset() {
+	*x = StreamCursor{}
+	mi := &file_raftogram_v1_apps_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StreamCursor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StreamCursor) ProtoMessage() {}
+
+func (x *StreamCursor) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_apps_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StreamCursor.ProtoReflect.Descriptor instead.
+func (*StreamCursor) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *StreamCursor) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *StreamCursor) GetOffset() uint64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
 type ReadStreamsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ChannelId     string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	Cursors       []*StreamCursor        `protobuf:"bytes,2,rep,name=cursors,proto3" json:"cursors,omitempty"`              // 1 to 100
+	WaitMs        uint32                 `protobuf:"varint,3,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"` // how long to wait for an update; at most 25,000
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReadStreamsRequest) Reset() {
 	*x = ReadStreamsRequest{}
-	mi := &file_raftogram_v1_apps_proto_msgTypes[22]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1565,7 +1683,7 @@ func (x *ReadStreamsRequest) String() string {
 func (*ReadStreamsRequest) ProtoMessage() {}
 
 func (x *ReadStreamsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_apps_proto_msgTypes[22]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1578,7 +1696,7 @@ func (x *ReadStreamsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadStreamsRequest.ProtoReflect.Descriptor instead.
 func (*ReadStreamsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{22}
+	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ReadStreamsRequest) GetChannelId() string {
@@ -1588,15 +1706,122 @@ func (x *ReadStreamsRequest) GetChannelId() string {
 	return ""
 }
 
+func (x *ReadStreamsRequest) GetCursors() []*StreamCursor {
+	if x != nil {
+		return x.Cursors
+	}
+	return nil
+}
+
+func (x *ReadStreamsRequest) GetWaitMs() uint32 {
+	if x != nil {
+		return x.WaitMs
+	}
+	return 0
+}
+
+type StreamUpdate struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sequence      uint64                 `protobuf:"varint,1,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	Offset        uint64                 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
+	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`                                      // what follows the cursor
+	ReplacesText  bool                   `protobuf:"varint,4,opt,name=replaces_text,json=replacesText,proto3" json:"replaces_text,omitempty"` // `text` is the whole text, as it is for the offset 0
+	IsMarkdown    bool                   `protobuf:"varint,5,opt,name=is_markdown,json=isMarkdown,proto3" json:"is_markdown,omitempty"`       // one of these pieces had it
+	Plan          string                 `protobuf:"bytes,6,opt,name=plan,proto3" json:"plan,omitempty"`                                      // JSON: Slack's `plan` block with all tasks; empty if they have not changed
+	HasEnded      bool                   `protobuf:"varint,7,opt,name=has_ended,json=hasEnded,proto3" json:"has_ended,omitempty"`             // or it is no streamed answer
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StreamUpdate) Reset() {
+	*x = StreamUpdate{}
+	mi := &file_raftogram_v1_apps_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StreamUpdate) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StreamUpdate) ProtoMessage() {}
+
+func (x *StreamUpdate) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_apps_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StreamUpdate.ProtoReflect.Descriptor instead.
+func (*StreamUpdate) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *StreamUpdate) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *StreamUpdate) GetOffset() uint64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *StreamUpdate) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *StreamUpdate) GetReplacesText() bool {
+	if x != nil {
+		return x.ReplacesText
+	}
+	return false
+}
+
+func (x *StreamUpdate) GetIsMarkdown() bool {
+	if x != nil {
+		return x.IsMarkdown
+	}
+	return false
+}
+
+func (x *StreamUpdate) GetPlan() string {
+	if x != nil {
+		return x.Plan
+	}
+	return ""
+}
+
+func (x *StreamUpdate) GetHasEnded() bool {
+	if x != nil {
+		return x.HasEnded
+	}
+	return false
+}
+
 type ReadStreamsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Updates       []*StreamUpdate        `protobuf:"bytes,1,rep,name=updates,proto3" json:"updates,omitempty"` // of those that have changed, in the order of the cursors; ends after 256 KiB
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReadStreamsResponse) Reset() {
 	*x = ReadStreamsResponse{}
-	mi := &file_raftogram_v1_apps_proto_msgTypes[23]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1608,7 +1833,7 @@ func (x *ReadStreamsResponse) String() string {
 func (*ReadStreamsResponse) ProtoMessage() {}
 
 func (x *ReadStreamsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_apps_proto_msgTypes[23]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1621,7 +1846,14 @@ func (x *ReadStreamsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadStreamsResponse.ProtoReflect.Descriptor instead.
 func (*ReadStreamsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{23}
+	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *ReadStreamsResponse) GetUpdates() []*StreamUpdate {
+	if x != nil {
+		return x.Updates
+	}
+	return nil
 }
 
 type SuggestedPrompt struct {
@@ -1634,7 +1866,7 @@ type SuggestedPrompt struct {
 
 func (x *SuggestedPrompt) Reset() {
 	*x = SuggestedPrompt{}
-	mi := &file_raftogram_v1_apps_proto_msgTypes[24]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1646,7 +1878,7 @@ func (x *SuggestedPrompt) String() string {
 func (*SuggestedPrompt) ProtoMessage() {}
 
 func (x *SuggestedPrompt) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_apps_proto_msgTypes[24]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1659,7 +1891,7 @@ func (x *SuggestedPrompt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuggestedPrompt.ProtoReflect.Descriptor instead.
 func (*SuggestedPrompt) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{24}
+	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *SuggestedPrompt) GetTitle() string {
@@ -1676,16 +1908,121 @@ func (x *SuggestedPrompt) GetMessage() string {
 	return ""
 }
 
-type StartAssistantThreadRequest struct {
+type SuggestedPrompts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	BotId         string                 `protobuf:"bytes,1,opt,name=bot_id,json=botId,proto3" json:"bot_id,omitempty"`
+	Title         string                 `protobuf:"bytes,1,opt,name=title,proto3" json:"title,omitempty"`
+	Prompts       []*SuggestedPrompt     `protobuf:"bytes,2,rep,name=prompts,proto3" json:"prompts,omitempty"` // the first 4 count
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
+func (x *SuggestedPrompts) Reset() {
+	*x = SuggestedPrompts{}
+	mi := &file_raftogram_v1_apps_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SuggestedPrompts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SuggestedPrompts) ProtoMessage() {}
+
+func (x *SuggestedPrompts) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_apps_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SuggestedPrompts.ProtoReflect.Descriptor instead.
+func (*SuggestedPrompts) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *SuggestedPrompts) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *SuggestedPrompts) GetPrompts() []*SuggestedPrompt {
+	if x != nil {
+		return x.Prompts
+	}
+	return nil
+}
+
+type AssistantStatus struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Text            string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`                                              // such as "is thinking..."; empty: none
+	LoadingMessages []string               `protobuf:"bytes,2,rep,name=loading_messages,json=loadingMessages,proto3" json:"loading_messages,omitempty"` // shown in turn; the first 10 count
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *AssistantStatus) Reset() {
+	*x = AssistantStatus{}
+	mi := &file_raftogram_v1_apps_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AssistantStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AssistantStatus) ProtoMessage() {}
+
+func (x *AssistantStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_apps_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AssistantStatus.ProtoReflect.Descriptor instead.
+func (*AssistantStatus) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *AssistantStatus) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *AssistantStatus) GetLoadingMessages() []string {
+	if x != nil {
+		return x.LoadingMessages
+	}
+	return nil
+}
+
+type StartAssistantThreadRequest struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	ChannelId       string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	ClientMessageId string                 `protobuf:"bytes,2,opt,name=client_message_id,json=clientMessageId,proto3" json:"client_message_id,omitempty"` // non-empty: a repeat is deduplicated
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
 func (x *StartAssistantThreadRequest) Reset() {
 	*x = StartAssistantThreadRequest{}
-	mi := &file_raftogram_v1_apps_proto_msgTypes[25]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1697,7 +2034,7 @@ func (x *StartAssistantThreadRequest) String() string {
 func (*StartAssistantThreadRequest) ProtoMessage() {}
 
 func (x *StartAssistantThreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_apps_proto_msgTypes[25]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1710,25 +2047,33 @@ func (x *StartAssistantThreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartAssistantThreadRequest.ProtoReflect.Descriptor instead.
 func (*StartAssistantThreadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{25}
+	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{29}
 }
 
-func (x *StartAssistantThreadRequest) GetBotId() string {
+func (x *StartAssistantThreadRequest) GetChannelId() string {
 	if x != nil {
-		return x.BotId
+		return x.ChannelId
+	}
+	return ""
+}
+
+func (x *StartAssistantThreadRequest) GetClientMessageId() string {
+	if x != nil {
+		return x.ClientMessageId
 	}
 	return ""
 }
 
 type StartAssistantThreadResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	RootSequence  uint64                 `protobuf:"varint,1,opt,name=root_sequence,json=rootSequence,proto3" json:"root_sequence,omitempty"` // of the caller's message "New chat", whose client_message_id begins with "new-chat:"
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StartAssistantThreadResponse) Reset() {
 	*x = StartAssistantThreadResponse{}
-	mi := &file_raftogram_v1_apps_proto_msgTypes[26]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1740,7 +2085,7 @@ func (x *StartAssistantThreadResponse) String() string {
 func (*StartAssistantThreadResponse) ProtoMessage() {}
 
 func (x *StartAssistantThreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_apps_proto_msgTypes[26]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1753,19 +2098,31 @@ func (x *StartAssistantThreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartAssistantThreadResponse.ProtoReflect.Descriptor instead.
 func (*StartAssistantThreadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{26}
+	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{30}
 }
 
+func (x *StartAssistantThreadResponse) GetRootSequence() uint64 {
+	if x != nil {
+		return x.RootSequence
+	}
+	return 0
+}
+
+// What is absent stays as it is.
 type SetAssistantThreadRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ChannelId     string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	RootSequence  uint64                 `protobuf:"varint,2,opt,name=root_sequence,json=rootSequence,proto3" json:"root_sequence,omitempty"` // 0: a direct channel outside its threads
+	Status        *AssistantStatus       `protobuf:"bytes,3,opt,name=status,proto3" json:"status,omitempty"`                                  // lasts until the bot's next reply, and at most two minutes
+	Title         string                 `protobuf:"bytes,4,opt,name=title,proto3" json:"title,omitempty"`
+	Suggested     *SuggestedPrompts      `protobuf:"bytes,5,opt,name=suggested,proto3" json:"suggested,omitempty"` // they last until the person's next reply
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SetAssistantThreadRequest) Reset() {
 	*x = SetAssistantThreadRequest{}
-	mi := &file_raftogram_v1_apps_proto_msgTypes[27]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1777,7 +2134,7 @@ func (x *SetAssistantThreadRequest) String() string {
 func (*SetAssistantThreadRequest) ProtoMessage() {}
 
 func (x *SetAssistantThreadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_apps_proto_msgTypes[27]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1790,7 +2147,7 @@ func (x *SetAssistantThreadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAssistantThreadRequest.ProtoReflect.Descriptor instead.
 func (*SetAssistantThreadRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{27}
+	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SetAssistantThreadRequest) GetChannelId() string {
@@ -1798,6 +2155,34 @@ func (x *SetAssistantThreadRequest) GetChannelId() string {
 		return x.ChannelId
 	}
 	return ""
+}
+
+func (x *SetAssistantThreadRequest) GetRootSequence() uint64 {
+	if x != nil {
+		return x.RootSequence
+	}
+	return 0
+}
+
+func (x *SetAssistantThreadRequest) GetStatus() *AssistantStatus {
+	if x != nil {
+		return x.Status
+	}
+	return nil
+}
+
+func (x *SetAssistantThreadRequest) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *SetAssistantThreadRequest) GetSuggested() *SuggestedPrompts {
+	if x != nil {
+		return x.Suggested
+	}
+	return nil
 }
 
 type SetAssistantThreadResponse struct {
@@ -1808,7 +2193,7 @@ type SetAssistantThreadResponse struct {
 
 func (x *SetAssistantThreadResponse) Reset() {
 	*x = SetAssistantThreadResponse{}
-	mi := &file_raftogram_v1_apps_proto_msgTypes[28]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1820,7 +2205,7 @@ func (x *SetAssistantThreadResponse) String() string {
 func (*SetAssistantThreadResponse) ProtoMessage() {}
 
 func (x *SetAssistantThreadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_apps_proto_msgTypes[28]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1833,19 +2218,22 @@ func (x *SetAssistantThreadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAssistantThreadResponse.ProtoReflect.Descriptor instead.
 func (*SetAssistantThreadResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{28}
+	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{32}
 }
 
 type GetAssistantThreadsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ChannelId     string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
+	RootSequences []uint64               `protobuf:"varint,2,rep,packed,name=root_sequences,json=rootSequences,proto3" json:"root_sequences,omitempty"` // at most 50; 0 as in SetAssistantThread
+	AfterVersion  uint64                 `protobuf:"varint,3,opt,name=after_version,json=afterVersion,proto3" json:"after_version,omitempty"`
+	WaitMs        uint32                 `protobuf:"varint,4,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"` // how long to wait for another version than after_version; at most 25,000
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetAssistantThreadsRequest) Reset() {
 	*x = GetAssistantThreadsRequest{}
-	mi := &file_raftogram_v1_apps_proto_msgTypes[29]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1857,7 +2245,7 @@ func (x *GetAssistantThreadsRequest) String() string {
 func (*GetAssistantThreadsRequest) ProtoMessage() {}
 
 func (x *GetAssistantThreadsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_apps_proto_msgTypes[29]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1870,7 +2258,7 @@ func (x *GetAssistantThreadsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAssistantThreadsRequest.ProtoReflect.Descriptor instead.
 func (*GetAssistantThreadsRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{29}
+	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *GetAssistantThreadsRequest) GetChannelId() string {
@@ -1880,15 +2268,116 @@ func (x *GetAssistantThreadsRequest) GetChannelId() string {
 	return ""
 }
 
+func (x *GetAssistantThreadsRequest) GetRootSequences() []uint64 {
+	if x != nil {
+		return x.RootSequences
+	}
+	return nil
+}
+
+func (x *GetAssistantThreadsRequest) GetAfterVersion() uint64 {
+	if x != nil {
+		return x.AfterVersion
+	}
+	return 0
+}
+
+func (x *GetAssistantThreadsRequest) GetWaitMs() uint32 {
+	if x != nil {
+		return x.WaitMs
+	}
+	return 0
+}
+
+type AssistantThread struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RootSequence  uint64                 `protobuf:"varint,1,opt,name=root_sequence,json=rootSequence,proto3" json:"root_sequence,omitempty"`
+	BotId         string                 `protobuf:"bytes,2,opt,name=bot_id,json=botId,proto3" json:"bot_id,omitempty"`
+	Status        *AssistantStatus       `protobuf:"bytes,3,opt,name=status,proto3" json:"status,omitempty"`
+	Title         string                 `protobuf:"bytes,4,opt,name=title,proto3" json:"title,omitempty"`
+	Suggested     *SuggestedPrompts      `protobuf:"bytes,5,opt,name=suggested,proto3" json:"suggested,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AssistantThread) Reset() {
+	*x = AssistantThread{}
+	mi := &file_raftogram_v1_apps_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AssistantThread) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AssistantThread) ProtoMessage() {}
+
+func (x *AssistantThread) ProtoReflect() protoreflect.Message {
+	mi := &file_raftogram_v1_apps_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AssistantThread.ProtoReflect.Descriptor instead.
+func (*AssistantThread) Descriptor() ([]byte, []int) {
+	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *AssistantThread) GetRootSequence() uint64 {
+	if x != nil {
+		return x.RootSequence
+	}
+	return 0
+}
+
+func (x *AssistantThread) GetBotId() string {
+	if x != nil {
+		return x.BotId
+	}
+	return ""
+}
+
+func (x *AssistantThread) GetStatus() *AssistantStatus {
+	if x != nil {
+		return x.Status
+	}
+	return nil
+}
+
+func (x *AssistantThread) GetTitle() string {
+	if x != nil {
+		return x.Title
+	}
+	return ""
+}
+
+func (x *AssistantThread) GetSuggested() *SuggestedPrompts {
+	if x != nil {
+		return x.Suggested
+	}
+	return nil
+}
+
 type GetAssistantThreadsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Threads       []*AssistantThread     `protobuf:"bytes,1,rep,name=threads,proto3" json:"threads,omitempty"`                            // those for which something is set
+	Version       uint64                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`                           // a hash of the rest
+	AssistantId   string                 `protobuf:"bytes,3,opt,name=assistant_id,json=assistantId,proto3" json:"assistant_id,omitempty"` // set in the caller's direct channel with an assistant
+	Suggested     *SuggestedPrompts      `protobuf:"bytes,4,opt,name=suggested,proto3" json:"suggested,omitempty"`                        // from that app's features
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetAssistantThreadsResponse) Reset() {
 	*x = GetAssistantThreadsResponse{}
-	mi := &file_raftogram_v1_apps_proto_msgTypes[30]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1900,7 +2389,7 @@ func (x *GetAssistantThreadsResponse) String() string {
 func (*GetAssistantThreadsResponse) ProtoMessage() {}
 
 func (x *GetAssistantThreadsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_apps_proto_msgTypes[30]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1913,7 +2402,35 @@ func (x *GetAssistantThreadsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAssistantThreadsResponse.ProtoReflect.Descriptor instead.
 func (*GetAssistantThreadsResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{30}
+	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *GetAssistantThreadsResponse) GetThreads() []*AssistantThread {
+	if x != nil {
+		return x.Threads
+	}
+	return nil
+}
+
+func (x *GetAssistantThreadsResponse) GetVersion() uint64 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
+func (x *GetAssistantThreadsResponse) GetAssistantId() string {
+	if x != nil {
+		return x.AssistantId
+	}
+	return ""
+}
+
+func (x *GetAssistantThreadsResponse) GetSuggested() *SuggestedPrompts {
+	if x != nil {
+		return x.Suggested
+	}
+	return nil
 }
 
 type FindChannelNameRequest struct {
@@ -1928,7 +2445,7 @@ type FindChannelNameRequest struct {
 
 func (x *FindChannelNameRequest) Reset() {
 	*x = FindChannelNameRequest{}
-	mi := &file_raftogram_v1_apps_proto_msgTypes[31]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1940,7 +2457,7 @@ func (x *FindChannelNameRequest) String() string {
 func (*FindChannelNameRequest) ProtoMessage() {}
 
 func (x *FindChannelNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_apps_proto_msgTypes[31]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1953,7 +2470,7 @@ func (x *FindChannelNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindChannelNameRequest.ProtoReflect.Descriptor instead.
 func (*FindChannelNameRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{31}
+	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *FindChannelNameRequest) GetName() string {
@@ -1999,7 +2516,7 @@ type FindChannelNameResponse struct {
 
 func (x *FindChannelNameResponse) Reset() {
 	*x = FindChannelNameResponse{}
-	mi := &file_raftogram_v1_apps_proto_msgTypes[32]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2011,7 +2528,7 @@ func (x *FindChannelNameResponse) String() string {
 func (*FindChannelNameResponse) ProtoMessage() {}
 
 func (x *FindChannelNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_apps_proto_msgTypes[32]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2024,7 +2541,7 @@ func (x *FindChannelNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindChannelNameResponse.ProtoReflect.Descriptor instead.
 func (*FindChannelNameResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{32}
+	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *FindChannelNameResponse) GetChannel() *Channel {
@@ -2080,7 +2597,7 @@ type BindChannelNameRequest struct {
 
 func (x *BindChannelNameRequest) Reset() {
 	*x = BindChannelNameRequest{}
-	mi := &file_raftogram_v1_apps_proto_msgTypes[33]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2092,7 +2609,7 @@ func (x *BindChannelNameRequest) String() string {
 func (*BindChannelNameRequest) ProtoMessage() {}
 
 func (x *BindChannelNameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_apps_proto_msgTypes[33]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2105,7 +2622,7 @@ func (x *BindChannelNameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BindChannelNameRequest.ProtoReflect.Descriptor instead.
 func (*BindChannelNameRequest) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{33}
+	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *BindChannelNameRequest) GetName() string {
@@ -2137,7 +2654,7 @@ type BindChannelNameResponse struct {
 
 func (x *BindChannelNameResponse) Reset() {
 	*x = BindChannelNameResponse{}
-	mi := &file_raftogram_v1_apps_proto_msgTypes[34]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2149,7 +2666,7 @@ func (x *BindChannelNameResponse) String() string {
 func (*BindChannelNameResponse) ProtoMessage() {}
 
 func (x *BindChannelNameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_raftogram_v1_apps_proto_msgTypes[34]
+	mi := &file_raftogram_v1_apps_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2162,7 +2679,7 @@ func (x *BindChannelNameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BindChannelNameResponse.ProtoReflect.Descriptor instead.
 func (*BindChannelNameResponse) Descriptor() ([]byte, []int) {
-	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{34}
+	return file_raftogram_v1_apps_proto_rawDescGZIP(), []int{39}
 }
 
 var File_raftogram_v1_apps_proto protoreflect.FileDescriptor
@@ -2285,38 +2802,88 @@ const file_raftogram_v1_apps_proto_rawDesc = "" +
 	"\x04view\x18\x01 \x01(\v2\x12.raftogram.v1.ViewR\x04view\x12\x16\n" +
 	"\x06values\x18\x02 \x01(\tR\x06values\x125\n" +
 	"\amessage\x18\x03 \x01(\v2\x1b.raftogram.v1.StoredMessageR\amessage\x12$\n" +
-	"\x0ethread_unix_ms\x18\x04 \x01(\x03R\fthreadUnixMs\"d\n" +
+	"\x0ethread_unix_ms\x18\x04 \x01(\x03R\fthreadUnixMs\"\xee\x01\n" +
 	"\x13AppendStreamRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x12\n" +
-	"\x04text\x18\x03 \x01(\tR\x04text\"\x16\n" +
-	"\x14AppendStreamResponse\"z\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\x12\x16\n" +
+	"\x06chunks\x18\x04 \x01(\tR\x06chunks\x12*\n" +
+	"\x11client_message_id\x18\x05 \x01(\tR\x0fclientMessageId\x12#\n" +
+	"\rreplaces_text\x18\x06 \x01(\bR\freplacesText\x12\x1f\n" +
+	"\vis_markdown\x18\a \x01(\bR\n" +
+	"isMarkdown\"\x16\n" +
+	"\x14AppendStreamResponse\"\xf5\x01\n" +
 	"\x11StopStreamRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x12\x16\n" +
-	"\x06layout\x18\x04 \x01(\tR\x06layout\"\x14\n" +
-	"\x12StopStreamResponse\"3\n" +
+	"\x06layout\x18\x04 \x01(\tR\x06layout\x12\x16\n" +
+	"\x06chunks\x18\x05 \x01(\tR\x06chunks\x12*\n" +
+	"\x11client_message_id\x18\x06 \x01(\tR\x0fclientMessageId\x125\n" +
+	"\tmentioned\x18\a \x01(\v2\x17.raftogram.v1.MentionedR\tmentioned\"0\n" +
+	"\x12StopStreamResponse\x12\x1a\n" +
+	"\bsequence\x18\x01 \x01(\x04R\bsequence\"B\n" +
+	"\fStreamCursor\x12\x1a\n" +
+	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x16\n" +
+	"\x06offset\x18\x02 \x01(\x04R\x06offset\"\x82\x01\n" +
 	"\x12ReadStreamsRequest\x12\x1d\n" +
 	"\n" +
-	"channel_id\x18\x01 \x01(\tR\tchannelId\"\x15\n" +
-	"\x13ReadStreamsResponse\"A\n" +
+	"channel_id\x18\x01 \x01(\tR\tchannelId\x124\n" +
+	"\acursors\x18\x02 \x03(\v2\x1a.raftogram.v1.StreamCursorR\acursors\x12\x17\n" +
+	"\await_ms\x18\x03 \x01(\rR\x06waitMs\"\xcd\x01\n" +
+	"\fStreamUpdate\x12\x1a\n" +
+	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x16\n" +
+	"\x06offset\x18\x02 \x01(\x04R\x06offset\x12\x12\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\x12#\n" +
+	"\rreplaces_text\x18\x04 \x01(\bR\freplacesText\x12\x1f\n" +
+	"\vis_markdown\x18\x05 \x01(\bR\n" +
+	"isMarkdown\x12\x12\n" +
+	"\x04plan\x18\x06 \x01(\tR\x04plan\x12\x1b\n" +
+	"\thas_ended\x18\a \x01(\bR\bhasEnded\"K\n" +
+	"\x13ReadStreamsResponse\x124\n" +
+	"\aupdates\x18\x01 \x03(\v2\x1a.raftogram.v1.StreamUpdateR\aupdates\"A\n" +
 	"\x0fSuggestedPrompt\x12\x14\n" +
 	"\x05title\x18\x01 \x01(\tR\x05title\x12\x18\n" +
-	"\amessage\x18\x02 \x01(\tR\amessage\"4\n" +
-	"\x1bStartAssistantThreadRequest\x12\x15\n" +
-	"\x06bot_id\x18\x01 \x01(\tR\x05botId\"\x1e\n" +
-	"\x1cStartAssistantThreadResponse\":\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\"a\n" +
+	"\x10SuggestedPrompts\x12\x14\n" +
+	"\x05title\x18\x01 \x01(\tR\x05title\x127\n" +
+	"\aprompts\x18\x02 \x03(\v2\x1d.raftogram.v1.SuggestedPromptR\aprompts\"P\n" +
+	"\x0fAssistantStatus\x12\x12\n" +
+	"\x04text\x18\x01 \x01(\tR\x04text\x12)\n" +
+	"\x10loading_messages\x18\x02 \x03(\tR\x0floadingMessages\"h\n" +
+	"\x1bStartAssistantThreadRequest\x12\x1d\n" +
+	"\n" +
+	"channel_id\x18\x01 \x01(\tR\tchannelId\x12*\n" +
+	"\x11client_message_id\x18\x02 \x01(\tR\x0fclientMessageId\"C\n" +
+	"\x1cStartAssistantThreadResponse\x12#\n" +
+	"\rroot_sequence\x18\x01 \x01(\x04R\frootSequence\"\xea\x01\n" +
 	"\x19SetAssistantThreadRequest\x12\x1d\n" +
 	"\n" +
-	"channel_id\x18\x01 \x01(\tR\tchannelId\"\x1c\n" +
-	"\x1aSetAssistantThreadResponse\";\n" +
+	"channel_id\x18\x01 \x01(\tR\tchannelId\x12#\n" +
+	"\rroot_sequence\x18\x02 \x01(\x04R\frootSequence\x125\n" +
+	"\x06status\x18\x03 \x01(\v2\x1d.raftogram.v1.AssistantStatusR\x06status\x12\x14\n" +
+	"\x05title\x18\x04 \x01(\tR\x05title\x12<\n" +
+	"\tsuggested\x18\x05 \x01(\v2\x1e.raftogram.v1.SuggestedPromptsR\tsuggested\"\x1c\n" +
+	"\x1aSetAssistantThreadResponse\"\xa0\x01\n" +
 	"\x1aGetAssistantThreadsRequest\x12\x1d\n" +
 	"\n" +
-	"channel_id\x18\x01 \x01(\tR\tchannelId\"\x1d\n" +
-	"\x1bGetAssistantThreadsResponse\"\x86\x01\n" +
+	"channel_id\x18\x01 \x01(\tR\tchannelId\x12%\n" +
+	"\x0eroot_sequences\x18\x02 \x03(\x04R\rrootSequences\x12#\n" +
+	"\rafter_version\x18\x03 \x01(\x04R\fafterVersion\x12\x17\n" +
+	"\await_ms\x18\x04 \x01(\rR\x06waitMs\"\xd8\x01\n" +
+	"\x0fAssistantThread\x12#\n" +
+	"\rroot_sequence\x18\x01 \x01(\x04R\frootSequence\x12\x15\n" +
+	"\x06bot_id\x18\x02 \x01(\tR\x05botId\x125\n" +
+	"\x06status\x18\x03 \x01(\v2\x1d.raftogram.v1.AssistantStatusR\x06status\x12\x14\n" +
+	"\x05title\x18\x04 \x01(\tR\x05title\x12<\n" +
+	"\tsuggested\x18\x05 \x01(\v2\x1e.raftogram.v1.SuggestedPromptsR\tsuggested\"\xd1\x01\n" +
+	"\x1bGetAssistantThreadsResponse\x127\n" +
+	"\athreads\x18\x01 \x03(\v2\x1d.raftogram.v1.AssistantThreadR\athreads\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\x04R\aversion\x12!\n" +
+	"\fassistant_id\x18\x03 \x01(\tR\vassistantId\x12<\n" +
+	"\tsuggested\x18\x04 \x01(\v2\x1e.raftogram.v1.SuggestedPromptsR\tsuggested\"\x86\x01\n" +
 	"\x16FindChannelNameRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1d\n" +
 	"\n" +
@@ -2372,7 +2939,7 @@ func file_raftogram_v1_apps_proto_rawDescGZIP() []byte {
 }
 
 var file_raftogram_v1_apps_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_raftogram_v1_apps_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_raftogram_v1_apps_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
 var file_raftogram_v1_apps_proto_goTypes = []any{
 	(SetViewRequest_Operation)(0),        // 0: raftogram.v1.SetViewRequest.Operation
 	(UseViewRequest_Operation)(0),        // 1: raftogram.v1.UseViewRequest.Operation
@@ -2398,77 +2965,93 @@ var file_raftogram_v1_apps_proto_goTypes = []any{
 	(*AppendStreamResponse)(nil),         // 21: raftogram.v1.AppendStreamResponse
 	(*StopStreamRequest)(nil),            // 22: raftogram.v1.StopStreamRequest
 	(*StopStreamResponse)(nil),           // 23: raftogram.v1.StopStreamResponse
-	(*ReadStreamsRequest)(nil),           // 24: raftogram.v1.ReadStreamsRequest
-	(*ReadStreamsResponse)(nil),          // 25: raftogram.v1.ReadStreamsResponse
-	(*SuggestedPrompt)(nil),              // 26: raftogram.v1.SuggestedPrompt
-	(*StartAssistantThreadRequest)(nil),  // 27: raftogram.v1.StartAssistantThreadRequest
-	(*StartAssistantThreadResponse)(nil), // 28: raftogram.v1.StartAssistantThreadResponse
-	(*SetAssistantThreadRequest)(nil),    // 29: raftogram.v1.SetAssistantThreadRequest
-	(*SetAssistantThreadResponse)(nil),   // 30: raftogram.v1.SetAssistantThreadResponse
-	(*GetAssistantThreadsRequest)(nil),   // 31: raftogram.v1.GetAssistantThreadsRequest
-	(*GetAssistantThreadsResponse)(nil),  // 32: raftogram.v1.GetAssistantThreadsResponse
-	(*FindChannelNameRequest)(nil),       // 33: raftogram.v1.FindChannelNameRequest
-	(*FindChannelNameResponse)(nil),      // 34: raftogram.v1.FindChannelNameResponse
-	(*BindChannelNameRequest)(nil),       // 35: raftogram.v1.BindChannelNameRequest
-	(*BindChannelNameResponse)(nil),      // 36: raftogram.v1.BindChannelNameResponse
-	(*InteractionResponse)(nil),          // 37: raftogram.v1.InteractionResponse
-	(*StoredMessage)(nil),                // 38: raftogram.v1.StoredMessage
-	(*Channel)(nil),                      // 39: raftogram.v1.Channel
+	(*StreamCursor)(nil),                 // 24: raftogram.v1.StreamCursor
+	(*ReadStreamsRequest)(nil),           // 25: raftogram.v1.ReadStreamsRequest
+	(*StreamUpdate)(nil),                 // 26: raftogram.v1.StreamUpdate
+	(*ReadStreamsResponse)(nil),          // 27: raftogram.v1.ReadStreamsResponse
+	(*SuggestedPrompt)(nil),              // 28: raftogram.v1.SuggestedPrompt
+	(*SuggestedPrompts)(nil),             // 29: raftogram.v1.SuggestedPrompts
+	(*AssistantStatus)(nil),              // 30: raftogram.v1.AssistantStatus
+	(*StartAssistantThreadRequest)(nil),  // 31: raftogram.v1.StartAssistantThreadRequest
+	(*StartAssistantThreadResponse)(nil), // 32: raftogram.v1.StartAssistantThreadResponse
+	(*SetAssistantThreadRequest)(nil),    // 33: raftogram.v1.SetAssistantThreadRequest
+	(*SetAssistantThreadResponse)(nil),   // 34: raftogram.v1.SetAssistantThreadResponse
+	(*GetAssistantThreadsRequest)(nil),   // 35: raftogram.v1.GetAssistantThreadsRequest
+	(*AssistantThread)(nil),              // 36: raftogram.v1.AssistantThread
+	(*GetAssistantThreadsResponse)(nil),  // 37: raftogram.v1.GetAssistantThreadsResponse
+	(*FindChannelNameRequest)(nil),       // 38: raftogram.v1.FindChannelNameRequest
+	(*FindChannelNameResponse)(nil),      // 39: raftogram.v1.FindChannelNameResponse
+	(*BindChannelNameRequest)(nil),       // 40: raftogram.v1.BindChannelNameRequest
+	(*BindChannelNameResponse)(nil),      // 41: raftogram.v1.BindChannelNameResponse
+	(*InteractionResponse)(nil),          // 42: raftogram.v1.InteractionResponse
+	(*StoredMessage)(nil),                // 43: raftogram.v1.StoredMessage
+	(*Mentioned)(nil),                    // 44: raftogram.v1.Mentioned
+	(*Channel)(nil),                      // 45: raftogram.v1.Channel
 }
 var file_raftogram_v1_apps_proto_depIdxs = []int32{
 	2,  // 0: raftogram.v1.AppFeatures.shortcuts:type_name -> raftogram.v1.Shortcut
-	26, // 1: raftogram.v1.AppFeatures.prompts:type_name -> raftogram.v1.SuggestedPrompt
+	28, // 1: raftogram.v1.AppFeatures.prompts:type_name -> raftogram.v1.SuggestedPrompt
 	3,  // 2: raftogram.v1.SetAppFeaturesRequest.features:type_name -> raftogram.v1.AppFeatures
 	3,  // 3: raftogram.v1.App.features:type_name -> raftogram.v1.AppFeatures
 	7,  // 4: raftogram.v1.ListAppsResponse.apps:type_name -> raftogram.v1.App
 	0,  // 5: raftogram.v1.SetViewRequest.operation:type_name -> raftogram.v1.SetViewRequest.Operation
-	37, // 6: raftogram.v1.SetViewRequest.trigger:type_name -> raftogram.v1.InteractionResponse
+	42, // 6: raftogram.v1.SetViewRequest.trigger:type_name -> raftogram.v1.InteractionResponse
 	12, // 7: raftogram.v1.SetViewResponse.view:type_name -> raftogram.v1.View
-	37, // 8: raftogram.v1.GetViewsRequest.trigger:type_name -> raftogram.v1.InteractionResponse
+	42, // 8: raftogram.v1.GetViewsRequest.trigger:type_name -> raftogram.v1.InteractionResponse
 	12, // 9: raftogram.v1.GetViewsResponse.views:type_name -> raftogram.v1.View
 	1,  // 10: raftogram.v1.UseViewRequest.operation:type_name -> raftogram.v1.UseViewRequest.Operation
 	12, // 11: raftogram.v1.ReadInteractionResponse.view:type_name -> raftogram.v1.View
-	38, // 12: raftogram.v1.ReadInteractionResponse.message:type_name -> raftogram.v1.StoredMessage
-	39, // 13: raftogram.v1.FindChannelNameResponse.channel:type_name -> raftogram.v1.Channel
-	4,  // 14: raftogram.v1.Apps.SetAppFeatures:input_type -> raftogram.v1.SetAppFeaturesRequest
-	6,  // 15: raftogram.v1.Apps.ListApps:input_type -> raftogram.v1.ListAppsRequest
-	9,  // 16: raftogram.v1.Apps.UseElement:input_type -> raftogram.v1.UseElementRequest
-	10, // 17: raftogram.v1.Apps.RunShortcut:input_type -> raftogram.v1.RunShortcutRequest
-	11, // 18: raftogram.v1.Apps.OpenHome:input_type -> raftogram.v1.OpenHomeRequest
-	13, // 19: raftogram.v1.Apps.SetView:input_type -> raftogram.v1.SetViewRequest
-	15, // 20: raftogram.v1.Apps.GetViews:input_type -> raftogram.v1.GetViewsRequest
-	17, // 21: raftogram.v1.Apps.UseView:input_type -> raftogram.v1.UseViewRequest
-	18, // 22: raftogram.v1.Apps.ReadInteraction:input_type -> raftogram.v1.ReadInteractionRequest
-	20, // 23: raftogram.v1.Apps.AppendStream:input_type -> raftogram.v1.AppendStreamRequest
-	22, // 24: raftogram.v1.Apps.StopStream:input_type -> raftogram.v1.StopStreamRequest
-	24, // 25: raftogram.v1.Apps.ReadStreams:input_type -> raftogram.v1.ReadStreamsRequest
-	27, // 26: raftogram.v1.Apps.StartAssistantThread:input_type -> raftogram.v1.StartAssistantThreadRequest
-	29, // 27: raftogram.v1.Apps.SetAssistantThread:input_type -> raftogram.v1.SetAssistantThreadRequest
-	31, // 28: raftogram.v1.Apps.GetAssistantThreads:input_type -> raftogram.v1.GetAssistantThreadsRequest
-	33, // 29: raftogram.v1.Apps.FindChannelName:input_type -> raftogram.v1.FindChannelNameRequest
-	35, // 30: raftogram.v1.Apps.BindChannelName:input_type -> raftogram.v1.BindChannelNameRequest
-	5,  // 31: raftogram.v1.Apps.SetAppFeatures:output_type -> raftogram.v1.SetAppFeaturesResponse
-	8,  // 32: raftogram.v1.Apps.ListApps:output_type -> raftogram.v1.ListAppsResponse
-	37, // 33: raftogram.v1.Apps.UseElement:output_type -> raftogram.v1.InteractionResponse
-	37, // 34: raftogram.v1.Apps.RunShortcut:output_type -> raftogram.v1.InteractionResponse
-	37, // 35: raftogram.v1.Apps.OpenHome:output_type -> raftogram.v1.InteractionResponse
-	14, // 36: raftogram.v1.Apps.SetView:output_type -> raftogram.v1.SetViewResponse
-	16, // 37: raftogram.v1.Apps.GetViews:output_type -> raftogram.v1.GetViewsResponse
-	37, // 38: raftogram.v1.Apps.UseView:output_type -> raftogram.v1.InteractionResponse
-	19, // 39: raftogram.v1.Apps.ReadInteraction:output_type -> raftogram.v1.ReadInteractionResponse
-	21, // 40: raftogram.v1.Apps.AppendStream:output_type -> raftogram.v1.AppendStreamResponse
-	23, // 41: raftogram.v1.Apps.StopStream:output_type -> raftogram.v1.StopStreamResponse
-	25, // 42: raftogram.v1.Apps.ReadStreams:output_type -> raftogram.v1.ReadStreamsResponse
-	28, // 43: raftogram.v1.Apps.StartAssistantThread:output_type -> raftogram.v1.StartAssistantThreadResponse
-	30, // 44: raftogram.v1.Apps.SetAssistantThread:output_type -> raftogram.v1.SetAssistantThreadResponse
-	32, // 45: raftogram.v1.Apps.GetAssistantThreads:output_type -> raftogram.v1.GetAssistantThreadsResponse
-	34, // 46: raftogram.v1.Apps.FindChannelName:output_type -> raftogram.v1.FindChannelNameResponse
-	36, // 47: raftogram.v1.Apps.BindChannelName:output_type -> raftogram.v1.BindChannelNameResponse
-	31, // [31:48] is the sub-list for method output_type
-	14, // [14:31] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	43, // 12: raftogram.v1.ReadInteractionResponse.message:type_name -> raftogram.v1.StoredMessage
+	44, // 13: raftogram.v1.StopStreamRequest.mentioned:type_name -> raftogram.v1.Mentioned
+	24, // 14: raftogram.v1.ReadStreamsRequest.cursors:type_name -> raftogram.v1.StreamCursor
+	26, // 15: raftogram.v1.ReadStreamsResponse.updates:type_name -> raftogram.v1.StreamUpdate
+	28, // 16: raftogram.v1.SuggestedPrompts.prompts:type_name -> raftogram.v1.SuggestedPrompt
+	30, // 17: raftogram.v1.SetAssistantThreadRequest.status:type_name -> raftogram.v1.AssistantStatus
+	29, // 18: raftogram.v1.SetAssistantThreadRequest.suggested:type_name -> raftogram.v1.SuggestedPrompts
+	30, // 19: raftogram.v1.AssistantThread.status:type_name -> raftogram.v1.AssistantStatus
+	29, // 20: raftogram.v1.AssistantThread.suggested:type_name -> raftogram.v1.SuggestedPrompts
+	36, // 21: raftogram.v1.GetAssistantThreadsResponse.threads:type_name -> raftogram.v1.AssistantThread
+	29, // 22: raftogram.v1.GetAssistantThreadsResponse.suggested:type_name -> raftogram.v1.SuggestedPrompts
+	45, // 23: raftogram.v1.FindChannelNameResponse.channel:type_name -> raftogram.v1.Channel
+	4,  // 24: raftogram.v1.Apps.SetAppFeatures:input_type -> raftogram.v1.SetAppFeaturesRequest
+	6,  // 25: raftogram.v1.Apps.ListApps:input_type -> raftogram.v1.ListAppsRequest
+	9,  // 26: raftogram.v1.Apps.UseElement:input_type -> raftogram.v1.UseElementRequest
+	10, // 27: raftogram.v1.Apps.RunShortcut:input_type -> raftogram.v1.RunShortcutRequest
+	11, // 28: raftogram.v1.Apps.OpenHome:input_type -> raftogram.v1.OpenHomeRequest
+	13, // 29: raftogram.v1.Apps.SetView:input_type -> raftogram.v1.SetViewRequest
+	15, // 30: raftogram.v1.Apps.GetViews:input_type -> raftogram.v1.GetViewsRequest
+	17, // 31: raftogram.v1.Apps.UseView:input_type -> raftogram.v1.UseViewRequest
+	18, // 32: raftogram.v1.Apps.ReadInteraction:input_type -> raftogram.v1.ReadInteractionRequest
+	20, // 33: raftogram.v1.Apps.AppendStream:input_type -> raftogram.v1.AppendStreamRequest
+	22, // 34: raftogram.v1.Apps.StopStream:input_type -> raftogram.v1.StopStreamRequest
+	25, // 35: raftogram.v1.Apps.ReadStreams:input_type -> raftogram.v1.ReadStreamsRequest
+	31, // 36: raftogram.v1.Apps.StartAssistantThread:input_type -> raftogram.v1.StartAssistantThreadRequest
+	33, // 37: raftogram.v1.Apps.SetAssistantThread:input_type -> raftogram.v1.SetAssistantThreadRequest
+	35, // 38: raftogram.v1.Apps.GetAssistantThreads:input_type -> raftogram.v1.GetAssistantThreadsRequest
+	38, // 39: raftogram.v1.Apps.FindChannelName:input_type -> raftogram.v1.FindChannelNameRequest
+	40, // 40: raftogram.v1.Apps.BindChannelName:input_type -> raftogram.v1.BindChannelNameRequest
+	5,  // 41: raftogram.v1.Apps.SetAppFeatures:output_type -> raftogram.v1.SetAppFeaturesResponse
+	8,  // 42: raftogram.v1.Apps.ListApps:output_type -> raftogram.v1.ListAppsResponse
+	42, // 43: raftogram.v1.Apps.UseElement:output_type -> raftogram.v1.InteractionResponse
+	42, // 44: raftogram.v1.Apps.RunShortcut:output_type -> raftogram.v1.InteractionResponse
+	42, // 45: raftogram.v1.Apps.OpenHome:output_type -> raftogram.v1.InteractionResponse
+	14, // 46: raftogram.v1.Apps.SetView:output_type -> raftogram.v1.SetViewResponse
+	16, // 47: raftogram.v1.Apps.GetViews:output_type -> raftogram.v1.GetViewsResponse
+	42, // 48: raftogram.v1.Apps.UseView:output_type -> raftogram.v1.InteractionResponse
+	19, // 49: raftogram.v1.Apps.ReadInteraction:output_type -> raftogram.v1.ReadInteractionResponse
+	21, // 50: raftogram.v1.Apps.AppendStream:output_type -> raftogram.v1.AppendStreamResponse
+	23, // 51: raftogram.v1.Apps.StopStream:output_type -> raftogram.v1.StopStreamResponse
+	27, // 52: raftogram.v1.Apps.ReadStreams:output_type -> raftogram.v1.ReadStreamsResponse
+	32, // 53: raftogram.v1.Apps.StartAssistantThread:output_type -> raftogram.v1.StartAssistantThreadResponse
+	34, // 54: raftogram.v1.Apps.SetAssistantThread:output_type -> raftogram.v1.SetAssistantThreadResponse
+	37, // 55: raftogram.v1.Apps.GetAssistantThreads:output_type -> raftogram.v1.GetAssistantThreadsResponse
+	39, // 56: raftogram.v1.Apps.FindChannelName:output_type -> raftogram.v1.FindChannelNameResponse
+	41, // 57: raftogram.v1.Apps.BindChannelName:output_type -> raftogram.v1.BindChannelNameResponse
+	41, // [41:58] is the sub-list for method output_type
+	24, // [24:41] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_raftogram_v1_apps_proto_init() }
@@ -2483,7 +3066,7 @@ func file_raftogram_v1_apps_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_raftogram_v1_apps_proto_rawDesc), len(file_raftogram_v1_apps_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   35,
+			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -126,6 +126,16 @@ static json_t *event_json(const struct slack_batch *batch, const struct slack_ev
     }
     const bool is_mention = event->type == SLACK_EVENT_MENTION;
     const struct slack_ts ts = slack_ts_of(batch->ts_offset, event->entry);
+    if (event->type == SLACK_EVENT_THREAD_START) {
+        return json_pack("{s:s, s:{s:s, s:{}, s:s, s:s}, s:s}", "type", "assistant_thread_started",
+                         "assistant_thread", "user_id", slack_id('U', event->entry->author_id).text,
+                         "context", "channel_id", slack_channel_id(batch->channel).text,
+                         "thread_ts", ts.text, "event_ts", ts.text);
+    }
+    if (event->begins_thread &&
+        json_object_set_new(message, "thread_ts", json_string(ts.text)) != 0) {
+        return NULL;
+    }
     return slack_merge(message_json(batch, event, message, previous),
                        json_pack("{s:s, s:s, s:s*, s:s, s:s}", "type",
                                  is_mention ? "app_mention" : "message", "channel",

@@ -55,6 +55,13 @@ bool extras_have_layout(const struct command *message)
            extras.layout != NULL;
 }
 
+static bool is_stream_start(const struct command *message, const struct message_extras *extras)
+{
+    return extras->stream_part == STREAM_PART_START && message->message_kind == MESSAGE_PLAIN &&
+           extras->about_channel_id == NULL && extras->button_count == 0 &&
+           extras->layout == NULL && command_is_text(message->payload, COMMAND_PAYLOAD_BYTES_MAX);
+}
+
 const char *extras_find_error(const struct command *message)
 {
     struct message_extras extras;
@@ -65,6 +72,9 @@ const char *extras_find_error(const struct command *message)
     if (extras.layout != NULL &&
         !command_is_required_text(bytes_of_text(extras.layout), MESSAGE_LAYOUT_BYTES_MAX)) {
         return "layout must be UTF-8 of at most 256 KiB";
+    }
+    if (extras.stream_part != STREAM_PART_NONE && !is_stream_start(message, &extras)) {
+        return "is_streaming needs a MESSAGE of UTF-8, without buttons, layout or about_channel_id";
     }
     if (extras.about_channel_id != NULL) {
         if (!command_is_required_text(bytes_of_text(extras.about_channel_id),

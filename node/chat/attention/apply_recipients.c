@@ -1,5 +1,6 @@
 /* Whom each message concerns, from its sending to its deletion or trim. */
 #include "base/errors.h"
+#include "chat/assistants/apply_threads.h"
 #include "chat/attention/apply_shared.h"
 #include "chat/attention/mention_list.h"
 #include "chat/groups/apply_groups.h"
@@ -7,6 +8,7 @@
 #include "chat/messages/apply_message.h"
 #include "chat/messages/records.h"
 #include "chat/records/record_types.h"
+#include "chat/streams/stream.h"
 #include "store/message_extras.h"
 
 #include <string.h>
@@ -16,6 +18,7 @@ struct draft {
     struct recipients recipients;
     uint64_t sequence;
     struct reader_key author;
+    unsigned stream_flags; /* they alone need no record */
     size_t count;
     struct recipient readers[ATTENTION_RECIPIENTS_MAX];
 };
@@ -69,6 +72,7 @@ static void store_draft(const struct attended *at, struct draft *draft,
     recipients->readers = (struct bytes){draft->readers, draft->count * sizeof(*draft->readers)};
     if (draft->count > 0 || recipients->flags != 0 || recipients->root != 0 ||
         before->author.size > 0) {
+        recipients->flags |= draft->stream_flags;
         index_recipients(at, draft->sequence, before, recipients);
         RECORDS_PUT(at->records, recipients, recipients_record, at->life, draft->sequence);
     }
@@ -216,8 +220,24 @@ static void note_new(const struct attended *at, struct command *message,
     }
     if (draft.recipients.root != 0) {
         add_reply(at, &draft, message);
+        assistants_note_reply(at, draft.recipients.root, message->author_id);
+    }
+    if (stream_part_of(message->extras) == STREAM_PART_START) {
+        draft.stream_flags = RECIPIENTS_STREAMED | RECIPIENTS_STREAMING;
     }
     store_draft(at, &draft, &(struct recipients){0});
+}
+
+/* The items of a streamed answer are indexed from its start, and listed from its end. */
+static void reveal(const struct attended *at, struct draft *draft)
+{
+    draft->recipients.flags &= ~(uint64_t)RECIPIENTS_STREAMING;
+    for (size_t i = 0; i < draft->count; i++) {
+        items_tell_reader(at, &draft->readers[i].key);
+    }
+    if (draft->recipients.root != 0) {
+        items_tell_channel(at->records, at->stored_id, NEWS_INBOX_THREAD);
+    }
 }
 
 static void note_edit(const struct attended *at, const struct command *edit,
@@ -244,6 +264,13 @@ static void note_edit(const struct attended *at, const struct command *edit,
         records_get(at->records, RECORD_KEY(thread_root_record, at->life, target->sequence)).size >
         0;
     add_mentions(at, &draft, edit->mentions, is_root ? target->sequence : before.root);
+    if (stream_part_of(message_extras(target)) == STREAM_PART_START) {
+        draft.stream_flags = RECIPIENTS_STREAMED;
+    }
+    if ((before.flags & RECIPIENTS_STREAMING) != 0) {
+        reveal(at, &draft);
+        assistants_note_reply(at, before.root, message_author_id(target));
+    }
     store_draft(at, &draft, &before);
 }
 
@@ -302,6 +329,7 @@ int attention_note_deletion(struct chat *chat, struct overlay_channel *channel,
     const struct attended at = attended_of(&records, channel);
     struct recipients recipients;
     (void)pins_set(&at, target->sequence, NULL);
+    assistants_note_deletion(&at, target->sequence);
     RECORDS_GET(&records, &recipients, recipients_record, at.life, target->sequence);
     if (records.rc == 0 && recipients.author.size > 0) {
         const struct recipients deleted = {.root = recipients.root, .flags = RECIPIENTS_DELETED};

@@ -5,6 +5,7 @@
 #include "base/errors.h"
 #include "chat/channels/conversation_queries.h"
 #include "chat/messages/records.h"
+#include "chat/streams/stream.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -311,7 +312,8 @@ static enum inbox_reason find_reason(const struct recipients *recipients, uint64
                                      const struct follower *follower)
 {
     const unsigned causes = recipient_causes(recipients, &reader->key);
-    if (recipients->author.size == 0 || (recipients->flags & RECIPIENTS_IMPORTED) != 0 ||
+    if (recipients->author.size == 0 ||
+        (recipients->flags & (RECIPIENTS_IMPORTED | RECIPIENTS_STREAMING)) != 0 ||
         bytes_equal(recipients->author, (struct bytes){&reader->key, sizeof(reader->key)})) {
         return INBOX_NO_ITEM;
     }
@@ -348,6 +350,7 @@ static int offer(struct merge *merge, const struct view *view,
         .reason =
             find_reason(&recipients, position->sequence, walk->reader, &view->state, &follower),
         .is_read = position->sequence <= later(follower.mark, is_in_channel ? view->state.mark : 0),
+        .is_streamed = (recipients.flags & RECIPIENTS_STREAMED) != 0,
     };
     bool is_wanted = item.reason != INBOX_NO_ITEM && (walk->scope == INBOX_ALL || !item.is_read);
     rc = is_wanted ? walk->take(walk->context, &item) : 0;

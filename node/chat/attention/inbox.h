@@ -21,6 +21,7 @@ struct inbox_item {
     struct inbox_position position;
     enum inbox_reason reason;
     bool is_read;
+    bool is_streamed; /* it became an item at its end, later than its position says */
 };
 
 enum inbox_scope {

@@ -8,6 +8,7 @@
 #include "chat/files/apply_files.h"
 #include "chat/messages/records.h"
 #include "chat/slack/apply_slack.h"
+#include "chat/streams/apply_log.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -161,6 +162,9 @@ static int prepare_delete(struct chat *chat, struct overlay_channel *channel,
     int rc = erase(chat, channel, target);
     if (rc == 0 && target->files_size > 0) {
         rc = apply_discard_files(chat, message_files(target));
+    }
+    if (rc == 0 && target->extras_size > 0) {
+        rc = streams_note_deletion(chat, channel, target);
     }
     if (rc == 0 && target->kind == MESSAGE_PLAIN) {
         rc = attention_note_deletion(chat, channel, target);

@@ -10,6 +10,7 @@
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_message.h"
 #include "chat/policy/apply_rules.h"
+#include "chat/streams/apply_log.h"
 
 #include <stdlib.h>
 
@@ -32,11 +33,16 @@ static int append_checked(struct chat *chat, struct overlay_channel *channel,
     struct command placed;
     struct buf mentions = {0};
     struct buf files = {0};
+    struct buf extras = {0};
     int rc = 0;
-    if (target != NULL || mention_list_names_anybody(command->mentions)) {
+    if (target != NULL || command->extras.size > 0 ||
+        mention_list_names_anybody(command->mentions)) {
         placed = *command;
         command = &placed;
-        rc = attention_note_message(chat, channel, &placed, target, &mentions, outcome);
+        rc = streams_note_message(chat, channel, &placed, target, &extras, outcome);
+        if (rc == 0 && (target != NULL || mention_list_names_anybody(placed.mentions))) {
+            rc = attention_note_message(chat, channel, &placed, target, &mentions, outcome);
+        }
     }
     if (rc == 0 && *outcome == COMMAND_OK && command->file_ids.size > 0) {
         rc = apply_attach_files(chat, channel, sender, command, &files, outcome);
@@ -47,6 +53,7 @@ static int append_checked(struct chat *chat, struct overlay_channel *channel,
     }
     buf_finish(&mentions);
     buf_finish(&files);
+    buf_finish(&extras);
     return rc;
 }
 
@@ -148,6 +155,21 @@ int apply_send_to(struct chat *chat, struct overlay_channel *channel, const stru
         out->sequence = item.sequence;
         out->deduplicated = item.deduplicated;
     }
+    return rc;
+}
+
+int apply_force_edit(struct chat *chat, struct overlay_channel *channel, const struct command *edit,
+                     enum command_outcome *outcome)
+{
+    const struct client_id_digest no_client_id = {0};
+    struct message *target = NULL;
+    uint64_t repeated;
+    int rc = apply_prepare_kind(chat, channel, edit, outcome, &repeated, &target);
+    if (rc == 0 && *outcome == COMMAND_OK) {
+        rc = append_checked(chat, channel, edit->guard.subject, edit, target, &no_client_id,
+                            outcome);
+    }
+    message_unref(target);
     return rc;
 }
 

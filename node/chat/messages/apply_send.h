@@ -15,5 +15,8 @@ int apply_try_message(struct chat *chat, const struct command *command,
 /* As apply_send_message(), once the caller has decided that the sender may write to `channel`. */
 int apply_send_to(struct chat *chat, struct overlay_channel *channel, const struct command *command,
                   struct command_result *out);
+/* Appends an EDIT of the leader to a pinned channel, even if that is archived or restricted. */
+int apply_force_edit(struct chat *chat, struct overlay_channel *channel, const struct command *edit,
+                     enum command_outcome *outcome);
 
 #endif

@@ -7,6 +7,7 @@
 #include "chat/messages/history.h"
 #include "chat/messages/records.h"
 #include "chat/scheduled/reminder.h"
+#include "chat/streams/stream.h"
 
 #include <string.h>
 
@@ -58,7 +59,10 @@ int chat_find_push_account(struct chat *chat, const struct reader_key *reader, s
 
 static bool is_news(const struct message *message, struct bytes user_id)
 {
-    return message->kind == MESSAGE_PLAIN && !message->is_deleted && !message->is_thread_only &&
+    const enum stream_part part = stream_part_of(message_extras(message));
+    const bool is_complete =
+        message->kind == MESSAGE_PLAIN ? part != STREAM_PART_START : part == STREAM_PART_END;
+    return is_complete && !message->is_deleted && !message->is_thread_only &&
            !message_is_imported(message) && !message_is_aside(message) &&
            (user_id.size == 0 || message->is_from_hook || message_is_reminder(message) ||
             (!bytes_equal(message_author_id(message), user_id) &&
@@ -100,7 +104,7 @@ int chat_find_push_message(struct chat *chat, const struct channel_info *channel
 struct audience {
     struct chat *chat;
     const struct channel_info *channel;
-    const struct push_range *range;
+    struct push_range *range;
     chat_audience_fn each;
     void *context;
     struct push_audience_walk *walk;
@@ -157,25 +161,9 @@ static void note_reply(struct audience *audience, uint64_t root, uint64_t sequen
     audience->replies[at].sequence = sequence;
 }
 
-/* Other records about messages lie between those of recipients. */
-static int take_recipients(void *context, struct bytes key, struct bytes value)
+static int add_recipients(struct audience *audience, uint64_t sequence, struct bytes value)
 {
-    struct audience *audience = context;
-    const uint64_t sequence = record_target(key);
-    const struct record_key wanted = RECORD_KEY(recipients_record, record_life(key), sequence);
     struct recipients recipients;
-    if (sequence > audience->range->end) {
-        return ERR_CLOSED;
-    }
-    if (key.size > sizeof(audience->walk->key.data)) {
-        return ERR_CORRUPT;
-    }
-    audience->record_count++;
-    audience->walk->key.size = key.size;
-    memcpy(audience->walk->key.data, key.data, key.size);
-    if (!bytes_equal(key, record_key_bytes(&wanted))) {
-        return 0;
-    }
     int rc = RECORD_DECODE(recipients_record, value, &recipients);
     if (rc != 0) {
         return rc;
@@ -191,6 +179,49 @@ static int take_recipients(void *context, struct bytes key, struct bytes value)
         note_reply(audience, recipients.root, sequence);
     }
     return rc;
+}
+
+static int take_stream_end(struct audience *audience, uint64_t sequence, struct bytes value)
+{
+    struct push_range *range = audience->range;
+    struct stream_number answer;
+    struct buf memory = {0};
+    int rc = RECORD_DECODE(stream_end_record, value, &answer);
+    if (rc != 0 || answer.value == 0) {
+        return rc;
+    }
+    if (answer.value + range->look_back <= range->after) {
+        range->look_back = range->after + 1 - answer.value;
+    }
+    rc = chat_read_record(
+        audience->chat,
+        RECORD_KEY(recipients_record, channel_info_life(audience->channel), answer.value), &memory);
+    rc = rc == 0 ? add_recipients(audience, sequence, buf_bytes(&memory)) : rc;
+    buf_finish(&memory);
+    return rc;
+}
+
+/* Other records about messages lie between those of recipients. */
+static int take_recipients(void *context, struct bytes key, struct bytes value)
+{
+    struct audience *audience = context;
+    const uint64_t sequence = record_target(key);
+    const struct record_key wanted = RECORD_KEY(recipients_record, record_life(key), sequence);
+    const struct record_key end = RECORD_KEY(stream_end_record, record_life(key), sequence);
+    if (sequence > audience->range->end) {
+        return ERR_CLOSED;
+    }
+    if (key.size > sizeof(audience->walk->key.data)) {
+        return ERR_CORRUPT;
+    }
+    audience->record_count++;
+    audience->walk->key.size = key.size;
+    memcpy(audience->walk->key.data, key.data, key.size);
+    if (bytes_equal(key, record_key_bytes(&end))) {
+        return take_stream_end(audience, sequence, value);
+    }
+    return bytes_equal(key, record_key_bytes(&wanted)) ? add_recipients(audience, sequence, value)
+                                                       : 0;
 }
 
 static int walk_recipients(struct audience *audience, uint64_t life)

@@ -21,6 +21,7 @@ struct push_range {
     uint64_t after;
     uint64_t end;
     uint64_t plain_end; /* the newest that is plain and shown in the channel; 0: none is known */
+    uint64_t look_back; /* how far before `after` the streamed answers begin that end in it */
 };
 
 /* The progress of chat_walk_push_audience(). It begins zeroed. */
@@ -44,7 +45,7 @@ int chat_walk_push_audience(struct chat *chat, const struct channel_info *channe
 
 /* Finds the newest message after `after`, up to `end`, that is plain, not deleted, not thread-only,
  * no aside and not by `user_id`, which may be empty. Gives up after about `scanned_max`. `*out` is
- * 0 if there is none. */
+ * 0 if there is none. A streamed answer is found as its final EDIT. */
 int chat_find_push_message(struct chat *chat, const struct channel_info *channel, uint64_t after,
                            uint64_t end, struct bytes user_id, size_t scanned_max, uint64_t *out);
 

@@ -35,6 +35,8 @@ extern const struct record_type *const app_features_records[];
 extern const struct record_type *const views_records[];
 extern const struct record_type *const interaction_records[];
 extern const struct record_type *const slack_records[];
+extern const struct record_type *const stream_records[];
+extern const struct record_type *const assistant_records[];
 extern const struct record_type *const scheduled_records[];
 extern const struct record_type *const ticket_records[];
 
@@ -47,7 +49,8 @@ static const struct record_type *const *const features[] = {
     organization_records,  admin_event_records,  mail_records,      notification_records,
     second_factor_records, app_records,          slack_records,     ticket_records,
     interaction_records,   address_records,      scheduled_records, emoji_records,
-    name_records,          app_features_records, views_records,
+    name_records,          app_features_records, views_records,     stream_records,
+    assistant_records,
 };
 
 const struct record_type *record_type_at(size_t index)

@@ -1,7 +1,26 @@
-/* The service `assistants`. */
+/* The service `assistants`: new chats, and the status, title and prompts of a thread. */
 #ifndef RAFTOGRAM_SERVICES_ASSISTANTS_H
 #define RAFTOGRAM_SERVICES_ASSISTANTS_H
 
+#include "base/buf.h"
+
+#define ASSISTANT_NEW_CHAT_PREFIX \
+    "new-chat:" /* of the client id of StartAssistantThread's message */
+
+struct channel_info;
+struct chat;
+
 extern const struct service assistants_service;
+
+static inline bool assistants_is_new_chat(struct bytes client_message_id)
+{
+    return bytes_has_prefix(client_message_id, bytes_of_text(ASSISTANT_NEW_CHAT_PREFIX));
+}
+
+/* Appends the id of the assistant with which `user_id` has this direct channel. `prompts` gets the
+ * list of its features, and may be NULL. Errors: ERR_NOT_FOUND (there is none), those of the store.
+ */
+int assistants_find(struct chat *chat, const struct channel_info *channel, struct bytes user_id,
+                    struct buf *id, struct buf *prompts);
 
 #endif

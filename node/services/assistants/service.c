@@ -1,15 +1,35 @@
-/* The rows of the service `assistants`, which refuse every call. */
-#include "dispatch/handler.h"
+/* The tables of the service `assistants`. */
+#include "chat/assistants/assistant.h"
+#include "dispatch/access/sender_claims.h"
 #include "services/assistants/assistants.h"
 
-static const struct method_row methods[] = {
-    METHOD(START_ASSISTANT_THREAD, "StartAssistantThread", ANY_CALLER, 0, work_refuse_unary,
-           work_finish_with_outcome),
-    METHOD(SET_ASSISTANT_THREAD, "SetAssistantThread", ANY_CALLER, 0, work_refuse_unary,
-           work_finish_with_outcome),
-    METHOD(GET_ASSISTANT_THREADS, "GetAssistantThreads", ANY_CALLER, 0, work_refuse_unary,
-           work_finish_with_outcome),
+extern const struct method_row assistant_read_methods[];
+extern const struct method_row assistant_write_methods[];
+
+static enum node_outcome check(const struct leader_check *leader, const struct command *command)
+{
+    struct assistant_change change;
+    if (assistant_change_decode(command->value, &change) != 0 ||
+        !leader_check_is_caller(leader, change.user_id) ||
+        leader->method->id != (change.parts == ASSISTANT_START ? DISPATCH_START_ASSISTANT_THREAD
+                                                               : DISPATCH_SET_ASSISTANT_THREAD)) {
+        return NODE_FORBIDDEN;
+    }
+    struct claims claims = claims_unpack(change.claims);
+    claims.is_for_policy = true;
+    return leader_check_claims(leader, change.channel_id, claims);
+}
+
+static const struct command_rule rules[] = {{COMMAND_ASSISTANT, .check = check}, {0}};
+
+static const struct refusal_row refusals[] = {
+    {COMMAND_NOT_AN_ASSISTANT, DISPATCH_FAILED_PRECONDITION, "NOT_AN_ASSISTANT",
+     "only a bot can describe a thread, and a new chat needs a direct channel with an assistant"},
     {0},
 };
 
-const struct service assistants_service = {.methods = {methods}};
+const struct service assistants_service = {
+    .methods = {assistant_write_methods, assistant_read_methods},
+    .rules = rules,
+    .refusals = refusals,
+};

@@ -2,6 +2,7 @@
 #include "base/errors.h"
 #include "chat/messages/records.h"
 #include "chat/push/push_queries.h"
+#include "chat/streams/stream_queries.h"
 #include "dispatch/handler.h"
 #include "dispatch/login/account_status.h"
 #include "services/notices/notices.h"
@@ -97,23 +98,27 @@ bool notice_wants_all(const struct channel_info *channel, const struct reader_st
            (channel->is_direct || state->notify == ATTENTION_ALL);
 }
 
-/* The size of the preferences limits the repeats. */
 int notice_find_message(struct notice_reader *reader, const struct channel_info *channel,
-                        uint64_t after, uint64_t end, uint64_t *out)
+                        const struct reader_state *state, uint64_t after, uint64_t *end,
+                        uint64_t *out)
 {
-    for (;;) {
+    *out = 0;
+    for (size_t i = 0; *out == 0 && *end > after && i < PUSH_SCANNED_MAX; i++) {
         uint64_t found = 0;
-        const int rc = chat_find_push_message(reader->chat, channel, after, end, reader->reader.id,
-                                              PUSH_SCANNED_MAX, &found);
+        int rc = chat_find_push_message(reader->chat, channel, after, *end, reader->reader.id,
+                                        PUSH_SCANNED_MAX, &found);
+        *end = found != 0 ? found - 1 : 0;
+        rc = rc == 0 && found != 0 ? chat_find_ended_answer(reader->chat, channel, found, &found)
+                                   : rc;
         if (rc != 0) {
             return rc;
         }
-        if (found == 0 || !notice_is_opened(reader, channel, found)) {
-            *out = found;
-            return 0;
-        }
-        end = found - 1;
+        *out = found > state->mark && found >= channel->first_sequence &&
+                       !notice_is_opened(reader, channel, found)
+                   ? found
+                   : 0;
     }
+    return 0;
 }
 
 bool notice_is_quiet(const struct account *account, uint64_t now_ms)

@@ -33,9 +33,13 @@ int notice_choose_item(struct notice_reader *reader, const struct reader_state *
                        const struct inbox_item *item, enum inbox_reason *out);
 /* True if every message of the channel notifies the reader. */
 bool notice_wants_all(const struct channel_info *channel, const struct reader_state *state);
-/* As chat_find_push_message(), without the messages that the reader has opened. */
+/* For such a channel: finds the newest unread and unopened message that was sent, or whose stream
+ * has ended, after `after` and up to `*end`, and moves `*end` before that entry. `*out` is 0 if
+ * there is none.
+ */
 int notice_find_message(struct notice_reader *reader, const struct channel_info *channel,
-                        uint64_t after, uint64_t end, uint64_t *out);
+                        const struct reader_state *state, uint64_t after, uint64_t *end,
+                        uint64_t *out);
 bool notice_is_quiet(const struct account *account, uint64_t now_ms);
 
 /* ---- opened.c ---- */

@@ -4,6 +4,7 @@
 #include "base/errors.h"
 #include "chat/messages/history.h"
 #include "chat/messages/records.h"
+#include "chat/streams/stream_queries.h"
 #include "dispatch/access/joined.h"
 
 #include <stdlib.h>
@@ -11,15 +12,17 @@
 #include <sys/param.h>
 
 #define LISTED_AT_ONCE 32
-#define ITEMS_MAX 1000 /* that one walk of the inbox looks at */
-#define ANSWERS_MAX 50 /* the newest replies of a thread, in which the person's is sought */
-#define SLICES_MAX 8   /* of such a walk, over messages that the person cannot see */
+#define ITEMS_MAX 1000      /* that one walk of the inbox looks at */
+#define ANSWERS_MAX 50      /* the newest replies of a thread, in which the person's is sought */
+#define OLDER_ITEMS_MAX 100 /* before the period, among which a streamed answer may end in it */
+#define SLICES_MAX 8        /* of such a walk, over messages that the person cannot see */
 
 struct gathering {
     struct missed_digest *digest;
     struct notice_reader person;
     uint64_t only_life; /* of the current walk; 0: all channels */
     size_t item_count;
+    size_t older_count;
     size_t surplus_count; /* messages that were read only for their authors */
     bool is_complete;     /* the walk has reached `after_ms` */
 };
@@ -211,12 +214,26 @@ static int check_unanswered(const struct notice_reader *person, const struct inb
     return rc == ERR_CLOSED ? 0 : rc;
 }
 
+/* Errors: ERR_NOT_FOUND (it became an item at another time), those of the store. */
+static int check_period(const struct gathering *gathering, const struct inbox_item *item)
+{
+    const struct missed_digest *digest = gathering->digest;
+    uint64_t time_ms = item->position.time_ms;
+    uint64_t end;
+    const int rc = item->is_streamed ? chat_find_stream_end(gathering->person.chat, item->channel,
+                                                            item->position.sequence, &end, &time_ms)
+                                     : 0;
+    return rc == 0 && (time_ms <= digest->after_ms || time_ms > digest->until_ms) ? ERR_NOT_FOUND
+                                                                                  : rc;
+}
+
 static int take_item(void *context, const struct inbox_item *item)
 {
     struct gathering *gathering = context;
     struct notice_reader *person = &gathering->person;
     gathering->is_complete = item->position.time_ms <= gathering->digest->after_ms;
-    if (gathering->is_complete || gathering->item_count++ == ITEMS_MAX) {
+    if (gathering->is_complete ? gathering->older_count++ == OLDER_ITEMS_MAX
+                               : gathering->item_count++ == ITEMS_MAX) {
         return ERR_FULL;
     }
     if (gathering->only_life != 0 && item->position.life != gathering->only_life) {
@@ -224,7 +241,9 @@ static int take_item(void *context, const struct inbox_item *item)
     }
     struct reader_state state;
     enum inbox_reason reason;
-    int rc = chat_find_reader_state(person->chat, item->channel, &person->reader, &state);
+    int rc = check_period(gathering, item);
+    rc =
+        rc == 0 ? chat_find_reader_state(person->chat, item->channel, &person->reader, &state) : rc;
     rc = rc == 0 ? notice_choose_item(person, &state, item, &reason) : rc;
     rc = rc == 0 ? check_unanswered(person, item) : rc;
     rc = rc == 0 ? add_message(gathering, item->channel, item->position.sequence, reason) : rc;
@@ -244,7 +263,7 @@ static int walk_inbox(struct gathering *gathering, uint64_t only_life, uint64_t 
                               .context = gathering,
                               .position = {gathering->digest->until_ms, UINT64_MAX, UINT64_MAX}};
     gathering->only_life = only_life;
-    gathering->item_count = 0;
+    gathering->item_count = gathering->older_count = 0;
     gathering->is_complete = false;
     person->here_count = 0;
     int rc = 0;
@@ -255,20 +274,20 @@ static int walk_inbox(struct gathering *gathering, uint64_t only_life, uint64_t 
     return rc;
 }
 
-static int add_all(struct gathering *gathering, const struct channel_info *channel, uint64_t after)
+static int add_all(struct gathering *gathering, const struct channel_info *channel,
+                   const struct reader_state *state, uint64_t after)
 {
     struct chat *chat = gathering->person.chat;
     uint64_t end = 0;
     int rc = history_find_time(chat, channel, (int64_t)gathering->digest->until_ms + 1, &end);
     while (rc == 0 && end > after) {
         uint64_t found = 0;
-        rc = notice_find_message(&gathering->person, channel, after, end, &found);
+        rc = notice_find_message(&gathering->person, channel, state, after, &end, &found);
         rc = rc == 0 && found != 0 ? add_message(gathering, channel, found, INBOX_NO_ITEM) : rc;
         if (rc == ERR_FULL && seeks_authors(gathering->digest) &&
             gathering->surplus_count++ < ITEMS_MAX) {
             rc = 0;
         }
-        end = found != 0 ? found - 1 : 0;
     }
     return rc == ERR_FULL ? 0 : rc;
 }
@@ -293,7 +312,7 @@ static int add_channel(struct gathering *gathering, const struct channel_info *c
     }
     rc = history_find_time(person->chat, channel, after_ms + 1, &after);
     rc = rc == 0 && needs_items ? walk_inbox(gathering, channel_info_life(channel), after) : rc;
-    return rc == 0 && wants_all ? add_all(gathering, channel, MAX(after, state.mark)) : rc;
+    return rc == 0 && wants_all ? add_all(gathering, channel, &state, MAX(after, state.mark)) : rc;
 }
 
 static int add_channels(struct gathering *gathering, bool needs_items)

@@ -6,6 +6,7 @@
 #include "base/thread.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/messages/records.h"
+#include "chat/streams/stream_queries.h"
 #include "dispatch/access/joined.h"
 #include "dispatch/access/moved.h"
 #include "dispatch/handler.h"
@@ -13,6 +14,7 @@
 #include "services/notices/notices.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #define REUSE_FACTOR 100 /* a count is reused for so many times its CPU time */
 #define TEST_AGE_MAX_MS (UINT64_C(5) * 60 * 1000)
@@ -29,13 +31,20 @@ struct search {
 static int consider(struct search *search, const struct inbox_item *item)
 {
     const struct push_wish *wish = search->wish;
-    const uint64_t sequence = item->position.sequence;
+    uint64_t sequence = item->position.sequence;
+    uint64_t end_ms;
+    int rc = item->is_streamed
+                 ? chat_find_stream_end(search->chat, item->channel, sequence, &sequence, &end_ms)
+                 : 0;
+    if (rc != 0) {
+        return rc == ERR_NOT_FOUND ? 0 : rc;
+    }
     if (item->position.life != wish->life || sequence <= wish->range.after ||
         sequence > wish->range.end || sequence <= search->sequence) {
         return 0;
     }
-    int rc = notice_choose_item(&search->person, &search->state, item, &search->reason);
-    search->sequence = rc == 0 ? sequence : search->sequence;
+    rc = notice_choose_item(&search->person, &search->state, item, &search->reason);
+    search->sequence = rc == 0 ? item->position.sequence : search->sequence;
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
@@ -43,7 +52,9 @@ static int seek_item(void *context, const struct inbox_item *item)
 {
     struct search *search = context;
     int rc = consider(search, item);
-    const bool is_done = search->sequence != 0 || item->position.time_ms <= search->wish->since_ms;
+    const bool is_past =
+        search->wish->range.look_back == 0 && item->position.time_ms <= search->wish->since_ms;
+    const bool is_done = search->sequence != 0 || is_past;
     return rc == 0 && is_done ? ERR_FULL : rc;
 }
 
@@ -52,7 +63,8 @@ static int find_item(struct search *search)
     const struct push_wish *wish = search->wish;
     struct inbox_walk walk = {.scope = INBOX_UNREAD,
                               .only_life = wish->life,
-                              .only_after = wish->range.after,
+                              .only_after =
+                                  wish->range.after - MIN(wish->range.after, wish->range.look_back),
                               .take = seek_item,
                               .context = search,
                               .position = {wish->until_ms, wish->life, wish->range.end + 1}};
@@ -107,8 +119,9 @@ static int find_message(struct search *search, struct channel_info *channel)
         (search->sequence == 0 || channel->is_direct)) {
         uint64_t after = state->mark > wish->range.after ? state->mark : wish->range.after;
         uint64_t found = 0;
+        uint64_t end = wish->range.plain_end;
         after = search->sequence > after ? search->sequence : after;
-        rc = notice_find_message(&search->person, channel, after, wish->range.plain_end, &found);
+        rc = notice_find_message(&search->person, channel, state, after, &end, &found);
         search->sequence = found != 0 ? found : search->sequence;
         search->reason = found != 0 ? INBOX_NO_ITEM : search->reason;
     }

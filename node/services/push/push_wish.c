@@ -15,6 +15,7 @@ void push_wish_merge(struct push_wish *wish, const struct push_wish *more)
     wish->range.after = MIN(wish->range.after, more->range.after);
     wish->range.end = MAX(wish->range.end, more->range.end);
     wish->range.plain_end = MAX(wish->range.plain_end, more->range.plain_end);
+    wish->range.look_back = MAX(wish->range.look_back, more->range.look_back);
 }
 
 uint64_t push_wish_hold_back(const struct push_wish *wish, uint64_t position_ms)

@@ -21,6 +21,7 @@ enum slack_event_type {
      */
     SLACK_EVENT_JOINED,
     SLACK_EVENT_LEFT,
+    SLACK_EVENT_THREAD_START, /* only the frontend makes one, for `begins_thread` */
     SLACK_EVENT_COMMAND,
     SLACK_EVENT_PRESS, /* also the use of an element of a message */
     SLACK_EVENT_TYPED, /* any other interaction with a type */
@@ -39,7 +40,8 @@ bool slack_is_interaction(const struct slack_event_key *key);
 struct slack_event {
     enum slack_event_type type;
     struct slack_event_key key;
-    uint32_t attempt; /* 0 at first; a node that takes over may count again */
+    uint32_t attempt;   /* 0 at first; a node that takes over may count again */
+    bool begins_thread; /* a person's message to an assistant, outside any thread */
     struct Raftogram__V1__StoredMessage *entry;
     /* The message that was changed, deleted or reacted to. For a press, the one with the button,
      * unless that is gone or the bot may not read it. Otherwise NULL. */

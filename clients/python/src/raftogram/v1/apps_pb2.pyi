@@ -641,20 +641,36 @@ class AppendStreamRequest(_message.Message):
     CHANNEL_ID_FIELD_NUMBER: _builtins.int
     SEQUENCE_FIELD_NUMBER: _builtins.int
     TEXT_FIELD_NUMBER: _builtins.int
+    CHUNKS_FIELD_NUMBER: _builtins.int
+    CLIENT_MESSAGE_ID_FIELD_NUMBER: _builtins.int
+    REPLACES_TEXT_FIELD_NUMBER: _builtins.int
+    IS_MARKDOWN_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     sequence: _builtins.int
     """of the answer"""
     text: _builtins.str
+    chunks: _builtins.str
+    """JSON of up to 24 KiB: a list of Slack's `task_update`, `plan_update` and `blocks` chunks"""
+    client_message_id: _builtins.str
+    """non-empty: a repeat is deduplicated"""
+    replaces_text: _builtins.bool
+    """`text` takes the place of all earlier text"""
+    is_markdown: _builtins.bool
+    """the whole answer is read like Slack's `markdown` block, in which "<@U...>" mentions"""
     def __init__(
         self,
         *,
         channel_id: _builtins.str = ...,
         sequence: _builtins.int = ...,
         text: _builtins.str = ...,
+        chunks: _builtins.str = ...,
+        client_message_id: _builtins.str = ...,
+        replaces_text: _builtins.bool = ...,
+        is_markdown: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "sequence", b"sequence", "text", b"text"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "chunks", b"chunks", "client_message_id", b"client_message_id", "is_markdown", b"is_markdown", "replaces_text", b"replaces_text", "sequence", b"sequence", "text", b"text"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -683,12 +699,23 @@ class StopStreamRequest(_message.Message):
     SEQUENCE_FIELD_NUMBER: _builtins.int
     TEXT_FIELD_NUMBER: _builtins.int
     LAYOUT_FIELD_NUMBER: _builtins.int
+    CHUNKS_FIELD_NUMBER: _builtins.int
+    CLIENT_MESSAGE_ID_FIELD_NUMBER: _builtins.int
+    MENTIONED_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     sequence: _builtins.int
+    """of the answer"""
     text: _builtins.str
-    """a last piece"""
+    """with `chunks`, a last piece"""
     layout: _builtins.str
-    """blocks that follow the text, and metadata"""
+    """as in SendMessage: `blocks` that follow the text, and `metadata`"""
+    chunks: _builtins.str
+    client_message_id: _builtins.str
+    """non-empty: a repeat is deduplicated"""
+    @_builtins.property
+    def mentioned(self) -> _messaging_pb2.Mentioned:
+        """absent: the final text decides"""
+
     def __init__(
         self,
         *,
@@ -696,10 +723,13 @@ class StopStreamRequest(_message.Message):
         sequence: _builtins.int = ...,
         text: _builtins.str = ...,
         layout: _builtins.str = ...,
+        chunks: _builtins.str = ...,
+        client_message_id: _builtins.str = ...,
+        mentioned: _messaging_pb2.Mentioned | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["mentioned", b"mentioned"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "layout", b"layout", "sequence", b"sequence", "text", b"text"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "chunks", b"chunks", "client_message_id", b"client_message_id", "layout", b"layout", "mentioned", b"mentioned", "sequence", b"sequence", "text", b"text"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -709,46 +739,134 @@ Global___StopStreamRequest: _TypeAlias = StopStreamRequest  # noqa: Y015
 class StopStreamResponse(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
+    SEQUENCE_FIELD_NUMBER: _builtins.int
+    sequence: _builtins.int
+    """of the EDIT"""
     def __init__(
         self,
+        *,
+        sequence: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["sequence", b"sequence"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___StopStreamResponse: _TypeAlias = StopStreamResponse  # noqa: Y015
 
 @_typing.final
+class StreamCursor(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    SEQUENCE_FIELD_NUMBER: _builtins.int
+    OFFSET_FIELD_NUMBER: _builtins.int
+    sequence: _builtins.int
+    """of the answer"""
+    offset: _builtins.int
+    """from its last update; 0 at first"""
+    def __init__(
+        self,
+        *,
+        sequence: _builtins.int = ...,
+        offset: _builtins.int = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["offset", b"offset", "sequence", b"sequence"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___StreamCursor: _TypeAlias = StreamCursor  # noqa: Y015
+
+@_typing.final
 class ReadStreamsRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
     CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    CURSORS_FIELD_NUMBER: _builtins.int
+    WAIT_MS_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
+    wait_ms: _builtins.int
+    """how long to wait for an update; at most 25,000"""
+    @_builtins.property
+    def cursors(self) -> _containers.RepeatedCompositeFieldContainer[Global___StreamCursor]:
+        """1 to 100"""
+
     def __init__(
         self,
         *,
         channel_id: _builtins.str = ...,
+        cursors: _abc.Iterable[Global___StreamCursor] | None = ...,
+        wait_ms: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "cursors", b"cursors", "wait_ms", b"wait_ms"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___ReadStreamsRequest: _TypeAlias = ReadStreamsRequest  # noqa: Y015
 
 @_typing.final
-class ReadStreamsResponse(_message.Message):
+class StreamUpdate(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
+    SEQUENCE_FIELD_NUMBER: _builtins.int
+    OFFSET_FIELD_NUMBER: _builtins.int
+    TEXT_FIELD_NUMBER: _builtins.int
+    REPLACES_TEXT_FIELD_NUMBER: _builtins.int
+    IS_MARKDOWN_FIELD_NUMBER: _builtins.int
+    PLAN_FIELD_NUMBER: _builtins.int
+    HAS_ENDED_FIELD_NUMBER: _builtins.int
+    sequence: _builtins.int
+    offset: _builtins.int
+    text: _builtins.str
+    """what follows the cursor"""
+    replaces_text: _builtins.bool
+    """`text` is the whole text, as it is for the offset 0"""
+    is_markdown: _builtins.bool
+    """one of these pieces had it"""
+    plan: _builtins.str
+    """JSON: Slack's `plan` block with all tasks; empty if they have not changed"""
+    has_ended: _builtins.bool
+    """or it is no streamed answer"""
     def __init__(
         self,
+        *,
+        sequence: _builtins.int = ...,
+        offset: _builtins.int = ...,
+        text: _builtins.str = ...,
+        replaces_text: _builtins.bool = ...,
+        is_markdown: _builtins.bool = ...,
+        plan: _builtins.str = ...,
+        has_ended: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["has_ended", b"has_ended", "is_markdown", b"is_markdown", "offset", b"offset", "plan", b"plan", "replaces_text", b"replaces_text", "sequence", b"sequence", "text", b"text"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___StreamUpdate: _TypeAlias = StreamUpdate  # noqa: Y015
+
+@_typing.final
+class ReadStreamsResponse(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    UPDATES_FIELD_NUMBER: _builtins.int
+    @_builtins.property
+    def updates(self) -> _containers.RepeatedCompositeFieldContainer[Global___StreamUpdate]:
+        """of those that have changed, in the order of the cursors; ends after 256 KiB"""
+
+    def __init__(
+        self,
+        *,
+        updates: _abc.Iterable[Global___StreamUpdate] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["updates", b"updates"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -779,19 +897,74 @@ class SuggestedPrompt(_message.Message):
 Global___SuggestedPrompt: _TypeAlias = SuggestedPrompt  # noqa: Y015
 
 @_typing.final
-class StartAssistantThreadRequest(_message.Message):
+class SuggestedPrompts(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
-    BOT_ID_FIELD_NUMBER: _builtins.int
-    bot_id: _builtins.str
+    TITLE_FIELD_NUMBER: _builtins.int
+    PROMPTS_FIELD_NUMBER: _builtins.int
+    title: _builtins.str
+    @_builtins.property
+    def prompts(self) -> _containers.RepeatedCompositeFieldContainer[Global___SuggestedPrompt]:
+        """the first 4 count"""
+
     def __init__(
         self,
         *,
-        bot_id: _builtins.str = ...,
+        title: _builtins.str = ...,
+        prompts: _abc.Iterable[Global___SuggestedPrompt] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["bot_id", b"bot_id"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["prompts", b"prompts", "title", b"title"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___SuggestedPrompts: _TypeAlias = SuggestedPrompts  # noqa: Y015
+
+@_typing.final
+class AssistantStatus(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    TEXT_FIELD_NUMBER: _builtins.int
+    LOADING_MESSAGES_FIELD_NUMBER: _builtins.int
+    text: _builtins.str
+    """such as "is thinking..."; empty: none"""
+    @_builtins.property
+    def loading_messages(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """shown in turn; the first 10 count"""
+
+    def __init__(
+        self,
+        *,
+        text: _builtins.str = ...,
+        loading_messages: _abc.Iterable[_builtins.str] | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["loading_messages", b"loading_messages", "text", b"text"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___AssistantStatus: _TypeAlias = AssistantStatus  # noqa: Y015
+
+@_typing.final
+class StartAssistantThreadRequest(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    CLIENT_MESSAGE_ID_FIELD_NUMBER: _builtins.int
+    channel_id: _builtins.str
+    client_message_id: _builtins.str
+    """non-empty: a repeat is deduplicated"""
+    def __init__(
+        self,
+        *,
+        channel_id: _builtins.str = ...,
+        client_message_id: _builtins.str = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "client_message_id", b"client_message_id"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -801,12 +974,17 @@ Global___StartAssistantThreadRequest: _TypeAlias = StartAssistantThreadRequest  
 class StartAssistantThreadResponse(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
+    ROOT_SEQUENCE_FIELD_NUMBER: _builtins.int
+    root_sequence: _builtins.int
+    """of the caller's message "New chat", whose client_message_id begins with "new-chat:" """
     def __init__(
         self,
+        *,
+        root_sequence: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["root_sequence", b"root_sequence"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -814,18 +992,39 @@ Global___StartAssistantThreadResponse: _TypeAlias = StartAssistantThreadResponse
 
 @_typing.final
 class SetAssistantThreadRequest(_message.Message):
+    """What is absent stays as it is."""
+
     DESCRIPTOR: _descriptor.Descriptor
 
     CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    ROOT_SEQUENCE_FIELD_NUMBER: _builtins.int
+    STATUS_FIELD_NUMBER: _builtins.int
+    TITLE_FIELD_NUMBER: _builtins.int
+    SUGGESTED_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
+    root_sequence: _builtins.int
+    """0: a direct channel outside its threads"""
+    title: _builtins.str
+    @_builtins.property
+    def status(self) -> Global___AssistantStatus:
+        """lasts until the bot's next reply, and at most two minutes"""
+
+    @_builtins.property
+    def suggested(self) -> Global___SuggestedPrompts:
+        """they last until the person's next reply"""
+
     def __init__(
         self,
         *,
         channel_id: _builtins.str = ...,
+        root_sequence: _builtins.int = ...,
+        status: Global___AssistantStatus | None = ...,
+        title: _builtins.str = ...,
+        suggested: Global___SuggestedPrompts | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["status", b"status", "suggested", b"suggested"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "root_sequence", b"root_sequence", "status", b"status", "suggested", b"suggested", "title", b"title"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -851,30 +1050,97 @@ class GetAssistantThreadsRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
     CHANNEL_ID_FIELD_NUMBER: _builtins.int
+    ROOT_SEQUENCES_FIELD_NUMBER: _builtins.int
+    AFTER_VERSION_FIELD_NUMBER: _builtins.int
+    WAIT_MS_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
+    after_version: _builtins.int
+    wait_ms: _builtins.int
+    """how long to wait for another version than after_version; at most 25,000"""
+    @_builtins.property
+    def root_sequences(self) -> _containers.RepeatedScalarFieldContainer[_builtins.int]:
+        """at most 50; 0 as in SetAssistantThread"""
+
     def __init__(
         self,
         *,
         channel_id: _builtins.str = ...,
+        root_sequences: _abc.Iterable[_builtins.int] | None = ...,
+        after_version: _builtins.int = ...,
+        wait_ms: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["after_version", b"after_version", "channel_id", b"channel_id", "root_sequences", b"root_sequences", "wait_ms", b"wait_ms"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
 Global___GetAssistantThreadsRequest: _TypeAlias = GetAssistantThreadsRequest  # noqa: Y015
 
 @_typing.final
+class AssistantThread(_message.Message):
+    DESCRIPTOR: _descriptor.Descriptor
+
+    ROOT_SEQUENCE_FIELD_NUMBER: _builtins.int
+    BOT_ID_FIELD_NUMBER: _builtins.int
+    STATUS_FIELD_NUMBER: _builtins.int
+    TITLE_FIELD_NUMBER: _builtins.int
+    SUGGESTED_FIELD_NUMBER: _builtins.int
+    root_sequence: _builtins.int
+    bot_id: _builtins.str
+    title: _builtins.str
+    @_builtins.property
+    def status(self) -> Global___AssistantStatus: ...
+    @_builtins.property
+    def suggested(self) -> Global___SuggestedPrompts: ...
+    def __init__(
+        self,
+        *,
+        root_sequence: _builtins.int = ...,
+        bot_id: _builtins.str = ...,
+        status: Global___AssistantStatus | None = ...,
+        title: _builtins.str = ...,
+        suggested: Global___SuggestedPrompts | None = ...,
+    ) -> None: ...
+    _HasFieldArgType: _TypeAlias = _typing.Literal["status", b"status", "suggested", b"suggested"]  # noqa: Y015
+    def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["bot_id", b"bot_id", "root_sequence", b"root_sequence", "status", b"status", "suggested", b"suggested", "title", b"title"]  # noqa: Y015
+    def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
+    def WhichOneof(self, oneof_group: _Never) -> None: ...
+
+Global___AssistantThread: _TypeAlias = AssistantThread  # noqa: Y015
+
+@_typing.final
 class GetAssistantThreadsResponse(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
+    THREADS_FIELD_NUMBER: _builtins.int
+    VERSION_FIELD_NUMBER: _builtins.int
+    ASSISTANT_ID_FIELD_NUMBER: _builtins.int
+    SUGGESTED_FIELD_NUMBER: _builtins.int
+    version: _builtins.int
+    """a hash of the rest"""
+    assistant_id: _builtins.str
+    """set in the caller's direct channel with an assistant"""
+    @_builtins.property
+    def threads(self) -> _containers.RepeatedCompositeFieldContainer[Global___AssistantThread]:
+        """those for which something is set"""
+
+    @_builtins.property
+    def suggested(self) -> Global___SuggestedPrompts:
+        """from that app's features"""
+
     def __init__(
         self,
+        *,
+        threads: _abc.Iterable[Global___AssistantThread] | None = ...,
+        version: _builtins.int = ...,
+        assistant_id: _builtins.str = ...,
+        suggested: Global___SuggestedPrompts | None = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["suggested", b"suggested"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _Never  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["assistant_id", b"assistant_id", "suggested", b"suggested", "threads", b"threads", "version", b"version"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -1,0 +1,83 @@
+// Answers that grow, and the conversation with an assistant.
+// Long: waits for a reconnection.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { addApp, section } from '../lib/block_kit.mjs';
+import { say } from '../lib/browser.mjs';
+import { RETRY, office, press, see } from '../lib/office.mjs';
+import { checkScreen } from '../lib/screens.mjs';
+
+const scene = office();
+let app, channelId;
+
+const task = (id, status, details) => ({ type: 'task_update', id, title: id, status, details });
+const start = async (text, more) => ({ channelId, sequence: (await app.call('SendMessage', { channelId, text, isStreaming: true, ...more }, RETRY)).sequence });
+async function openRoot(page) {
+  await page.waitForURL(/\/thread$/);
+  return page.url().split('/').at(-2);
+}
+
+test('a question opens its thread, where the answer grows through a reload and a tunnel', async () => {
+  app = await addApp(scene, { isAssistant: true, prompts: [{ title: 'Reset my VPN', message: 'How do I reset my VPN?' }] });
+  ({ channel: { channelId } } = await app.call('OpenDirect', { userIds: ['ann'] }, RETRY));
+  const page = await scene.open(scene.ann, `#${channelId}`);
+  await see(page, '#new-chat-button');
+  await say(page, 'Is the printer working?');
+  const rootSequence = await openRoot(page);
+  await app.call('SetAssistantThread', { channelId, rootSequence, title: 'Printer trouble', status: { text: 'is thinking…', loadingMessages: ['Asking the toner'] } });
+  await see(page, '.assistant-status', /Help desk.* is thinking… Asking the toner/);
+  await see(page, '#messages .flags', 'Printer trouble');
+  const answer = await start('It is ', { targetSequence: rootSequence, inThread: true });
+  const append = (text, ...chunks) => app.call('AppendStream', { ...answer, text, chunks: JSON.stringify(chunks) });
+  await append('**out of', { type: 'plan_update', title: 'Checking' }, task('Ping it', 'complete', 'It responds'), task('Read its log', 'in_progress'));
+  await append(' paper**');
+  await see(page, '#thread .stream strong', 'out of paper');
+  await page.locator('.assistant-status', { hasText: 'thinking' }).waitFor({ state: 'detached' });
+  await checkScreen(page, 'streams-growing', '#thread');
+
+  const link = { isDown: false, sockets: [] };
+  await page.routeWebSocket(/\/ws$/, (socket) => (link.isDown ? socket.close() : link.sockets.push(socket, socket.connectToServer())));
+  await page.reload();
+  await see(page, '#thread .stream', /Read its log.*It is out of paper$/);
+  link.isDown = true;
+  await Promise.all(link.sockets.map((socket) => socket.close()));
+  await append(' again');
+  link.isDown = false;
+  await see(page, '#thread .stream', /It is out of paper again$/);
+  await app.call('StopStream', { ...answer, text: '.', chunks: JSON.stringify([task('Read its log', 'error')]), layout: JSON.stringify({ blocks: [section('Did that help?')] }) });
+  await see(page, '#thread .bot-layout', /Read its log.*It is out of paper again\.Did that help\?$/);
+  assert.equal(await page.locator('.stream, .edited:not(.flags)').count(), 0);
+
+  await press(page, 'New chat');
+  await page.waitForURL((url) => !url.hash.includes(`/${rootSequence}/`));
+  await app.call('SetAssistantThread', { channelId, rootSequence: await openRoot(page), suggested: { title: 'Try one:', prompts: [{ title: 'Order toner', message: 'Please order toner' }, { title: 'مرحبا', message: 'x' }] } });
+  await see(page, '.assistant-prompts p', 'Try one:');
+  await checkScreen(page, 'streams-prompts', '.thread-box');
+  await press(page, 'Order toner');
+  await see(page, '#thread-messages', 'Please order toner');
+  await page.getByRole('button', { name: 'Order toner', exact: true }).waitFor({ state: 'detached' });
+  await page.keyboard.press('Escape');
+  await see(page, '.assistant-button', 'Reset my VPN');
+  await checkScreen(page, 'streams-chats', '#conversation');
+});
+
+test('the tab notifies once of each answer, with its final text', async () => {
+  const page = await scene.open(scene.ann, '#general');
+  await page.addInitScript(() => {
+    window.notices = [];
+    window.Notification = class { static permission = 'granted'; constructor(title, { body }) { window.notices.push(body); } };
+  });
+  await page.evaluate(async () => { (await window.importApp()).memory.wantsNotices = true; });
+  await page.reload();
+  await scene.channel('other');
+  const notified = (text) => page.waitForFunction((end) => window.notices.some((body) => body.endsWith(end)), text);
+  await see(page, '#sidebar', 'other');
+  const answers = [await start('Direct'), await start('In a thread', { targetSequence: (await scene.ann.call('SendMessage', { channelId, text: '?' })).sequence, inThread: true })];
+  await scene.bob.call('SendMessage', { channelId: 'other', text: '@ann witness' });
+  await notified('witness');
+  for (const [i, answer] of answers.entries()) {
+    await app.call('StopStream', { ...answer, text: ` ${i}` });
+    await notified(` ${i}`);
+  }
+  assert.deepEqual((await page.evaluate(() => window.notices)).slice(1), ['Help desk: Direct 0', 'Help desk: In a thread 1']);
+});
