@@ -154,6 +154,7 @@ const IDEMPOTENT = new Set([
 // End of the generated part.
 // A late repeat of these can undo a later change, but programs rely on their being repeated.
 const ALSO_REPEATED = new Set(['PurgeChannel', 'UpdateChannel']);
+const REPEATED_BY_ID = new Set(['OpenHome', 'PressButton', 'RunCommand', 'RunShortcut', 'SendMessage', 'UseElement', 'UseView']);
 const WITHOUT_TOKEN = new Set(['Login', 'Register', 'SuggestUserId']);
 // These need no login either, but use the client's connection if it is open.
 const ALSO_WITHOUT_TOKEN = new Set(['ConfirmEmail', 'GetLoginOptions', 'GetLogo', 'GetOrganization', 'RequestPasswordReset', 'StopMail']);
@@ -165,7 +166,7 @@ const isTimed = (call) => call.isSent && isReading(call) && !call.params?.waitMs
 function isRepeatable(method, params) {
   if (method === 'Login') return !(params?.secondFactor || params?.second_factor); // a code works only once
   if (READS.has(method) || IDEMPOTENT.has(method) || ALSO_REPEATED.has(method)) return true;
-  if (method === 'SendMessage' || method === 'RunCommand' || method === 'PressButton') return Boolean(params?.clientMessageId);
+  if (REPEATED_BY_ID.has(method)) return Boolean(params?.clientMessageId);
   if (method === 'ScheduleMessage') return Boolean(params?.message?.clientMessageId);
   if (method === 'SendMessages') return Boolean(params?.messages?.every?.((message) => message?.clientMessageId));
   if (method === 'PostToHook') return Boolean(params?.idempotencyKey);

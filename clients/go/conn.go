@@ -39,9 +39,7 @@ func policyOf(request any) policy {
 		p.isIdempotent = !lacksID(request.GetMessage())
 	case *pb.SendMessagesRequest:
 		p.isIdempotent = !slices.ContainsFunc(request.GetMessages(), lacksID)
-	case *pb.RunCommandRequest:
-		p.isIdempotent = request.GetClientMessageId() != ""
-	case *pb.PressButtonRequest:
+	case interface{ GetClientMessageId() string }: // an interaction
 		p.isIdempotent = request.GetClientMessageId() != ""
 	case *pb.PostToHookRequest:
 		p.isIdempotent = request.GetIdempotencyKey() != ""

@@ -140,8 +140,12 @@ void speaker_describe(const Raftogram__V1__StoredMessage *message, const char *e
     }
     if (message->cause_case == RAFTOGRAM__V1__STORED_MESSAGE__CAUSE_INTERACTION) {
         const Raftogram__V1__Interaction *interaction = message->interaction;
-        append_label(out, interaction->command[0] != '\0' ? "command in" : "pressed in",
-                     interaction->channel_id);
+        if (interaction->kind_case == RAFTOGRAM__V1__INTERACTION__KIND_TYPE) {
+            append_label(out, "interaction", interaction->type);
+        } else {
+            append_label(out, interaction->command[0] != '\0' ? "command in" : "pressed in",
+                         interaction->channel_id);
+        }
     }
     if (message->subject_case == RAFTOGRAM__V1__STORED_MESSAGE__SUBJECT_ABOUT_CHANNEL_ID) {
         append_label(out, "private answer in", message->about_channel_id);

@@ -17,9 +17,16 @@
 
 /* ---- entries ---- */
 
+bool transcript_is_hidden(const Raftogram__V1__StoredMessage *entry)
+{
+    return entry->cause_case == RAFTOGRAM__V1__STORED_MESSAGE__CAUSE_INTERACTION &&
+           entry->interaction->kind_case == RAFTOGRAM__V1__INTERACTION__KIND_TYPE;
+}
+
 bool transcript_counts(const Raftogram__V1__StoredMessage *entry)
 {
-    return entry->kind == RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE && !entry->is_deleted;
+    return entry->kind == RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE && !entry->is_deleted &&
+           !transcript_is_hidden(entry);
 }
 
 const char *transcript_writer(const Raftogram__V1__StoredMessage *entry)

@@ -69,6 +69,8 @@ void transcript_look_up_latest(struct exchange *exchange, const char *channel_id
 /* NULL: there is none. After very many other entries, the oldest that was read stands in. */
 const Raftogram__V1__StoredMessage *transcript_found_latest(const struct exchange *exchange);
 
+/* True for an interaction with a type, which has no text. */
+bool transcript_is_hidden(const Raftogram__V1__StoredMessage *entry);
 /* True for what a transcript counts. */
 bool transcript_counts(const Raftogram__V1__StoredMessage *entry);
 /* The user who has really written the entry, whatever its author. */

@@ -469,7 +469,7 @@ void irc_render(struct buf *out, const struct irc_view *view,
                           .message = message,
                           .note = "",
                           .target = is_to_reader ? client->nick : view->target};
-    if (message->is_deleted) {
+    if (message->is_deleted || transcript_is_hidden(message)) {
         return;
     }
     if (view->editor_id != NULL && strcmp(view->editor_id, transcript_writer(message)) != 0) {

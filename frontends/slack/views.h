@@ -3,8 +3,9 @@
 #define RAFTOGRAM_SLACK_VIEWS_H
 
 #include "raftogram/v1/apps.pb-c.h"
-#include "services/slack/ticket.h"
 #include "slack/call.h"
+
+struct ticket_response;
 
 /* ---- views.c: pure. The caller owns the JSON; NULL without memory ---- */
 

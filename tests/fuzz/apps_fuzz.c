@@ -1,14 +1,16 @@
-/* Commands, buttons, interactions and the state of Slack's API, applied by two replicas. One of
- * them forgets its caches after each entry.
+/* Commands, buttons, interactions, views and the state of Slack's API, applied by two replicas. One
+ * of them forgets its caches after each entry.
  *
  * An entry takes 3 bytes, which choose from small sets so that entries meet. A raw one is followed
  * by its value. */
 #include "chat/accounts/account_command.h"
+#include "chat/app_features/features.h"
 #include "chat/apps/app.h"
 #include "chat/apps/interaction.h"
 #include "chat/people/erasure.h"
 #include "chat/slack/slack.h"
 #include "chat/slack/ticket.h"
+#include "chat/views/view.h"
 #include "input.h"
 #include "replicas.h"
 #include "store/message_extras.h"
@@ -138,11 +140,56 @@ static struct command use_ticket(const struct draw *draw)
     return command;
 }
 
+/* Between "ship" and another. A trigger is one of the first interactions of their channel. */
+static struct command change_view(const struct draw *draw, struct input *input)
+{
+    const uint8_t options = take_u8(input);
+    const struct bytes bot_id = bytes_of_text(ids[0]);
+    const struct bytes direct_id = bytes_of_text(channels[1]);
+    const struct view_pair pair = view_pair_of(bot_id, draw->id);
+    struct buf event = {0};
+    app_event_encode(&(struct interaction){.type = INTERACTION_SHORTCUT + options % 8,
+                                           .bot_id = bot_id,
+                                           .user_id = draw->id,
+                                           .action_id = {"x", 1},
+                                           .new_id = direct_id},
+                     &event);
+    const struct view_change change = {
+        .operation = draw->how % 16,
+        .view_id = draw->more % 8,
+        .trigger = view_trigger_of(direct_id, draw->more / 8 % 8),
+        .is_response = options & 8,
+        .expected_hash = options / 16 % 2,
+        .interaction = {event.data, (options & 32) == 0 ? event.size : 0},
+        .pairs = {&pair, sizeof(pair)},
+        .view = {bot_id, draw->id, .hash = draw->more / 64, .content = {"{}", 2},
+                 .external_id = {"abc", options / 64}},
+    };
+    struct command command = {.kind = COMMAND_VIEW};
+    if (change.operation <= VIEW_SWEEP) {
+        view_change_encode(&change, draw->value);
+    } else if (change.operation == VIEW_SWEEP + 1) {
+        command.kind = COMMAND_APP_FEATURES;
+        features_change_encode(
+            &(struct features_change){
+                bot_id, 1, {options & 1, options & 2, .shortcuts = {"global\0x\0X\0", 12}}},
+            draw->value);
+    } else {
+        command.kind = COMMAND_APP_EVENT;
+        buf_append(draw->value, event.data, event.size);
+    }
+    buf_finish(&event);
+    command.value = buf_bytes(draw->value);
+    account_subject_key(change.operation <= VIEW_REJECT ? bot_id : draw->id, command.guard.subject);
+    return command;
+}
+
 /* The bytes are the value of a new kind, or the extras of a message. */
 static struct command take_raw(const struct draw *draw, struct input *input)
 {
-    static const enum command_kind kinds[] = {COMMAND_APPS, COMMAND_INTERACTION, COMMAND_SLACK,
-                                              COMMAND_TICKET, COMMAND_SEND_MESSAGE};
+    static const enum command_kind kinds[] = {
+        COMMAND_APPS,         COMMAND_INTERACTION,  COMMAND_SLACK, COMMAND_TICKET,
+        COMMAND_SEND_MESSAGE, COMMAND_APP_FEATURES, COMMAND_VIEW,  COMMAND_APP_EVENT};
     const struct command raw = {.kind = PICK(kinds, draw->how),
                                 .value = take_bytes(input, draw->more)};
     if (raw.kind != COMMAND_SEND_MESSAGE) {
@@ -172,7 +219,7 @@ static struct command make_command(enum step step, const struct draw *draw, stru
     case SLACK:
         return change_lease(draw);
     case TICKET:
-        return use_ticket(draw);
+        return draw->how < 128 ? use_ticket(draw) : change_view(draw, input);
     default:
         return take_raw(draw, input);
     }

@@ -18,6 +18,7 @@ const SENTENCES = {
   ConfirmTotp: ['person', 'set up a second factor for'],
   RemoveTotp: ['person', 'removed the second factor of'],
   SetCommands: ['person', 'set the commands of'],
+  SetAppFeatures: ['person', 'set the features of'],
   SetGroup: ['group', 'created or changed the group'],
   DeleteGroup: ['group', 'deleted the group'],
   SetChannelPolicy: ['channel', 'changed who may post in'],

@@ -861,7 +861,7 @@ type SetViewRequest struct {
 	Hash            string                   `protobuf:"bytes,6,opt,name=hash,proto3" json:"hash,omitempty"`                                               // not empty: the view must still have it
 	Errors          string                   `protobuf:"bytes,7,opt,name=errors,proto3" json:"errors,omitempty"`                                           // JSON: {BLOCK_ID: TEXT}
 	KeepsSubmission bool                     `protobuf:"varint,8,opt,name=keeps_submission,json=keepsSubmission,proto3" json:"keeps_submission,omitempty"` // of PUSH: it is not the response to the submission that is its trigger
-	RequestId       string                   `protobuf:"bytes,9,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`                    // non-empty: a repeat has no effect while the view is unchanged
+	RequestId       string                   `protobuf:"bytes,9,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`                    // optional; the call has no effect if the view's latest change had the same one
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }

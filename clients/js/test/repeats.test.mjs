@@ -16,12 +16,16 @@ const marked = (level) => captures(protos, new RegExp(`rpc (\\w+)[^;]*idempotenc
 const [READS, IDEMPOTENT] = [marked('NO_SIDE_EFFECTS'), marked('IDEMPOTENT')];
 const CONDITIONAL = {
   CreateChannel: { channelId: 'c' },
+  OpenHome: { clientMessageId: 'i' },
   PostToHook: { idempotencyKey: 'k' },
   PressButton: { clientMessageId: 'i' },
   RunCommand: { clientMessageId: 'i' },
+  RunShortcut: { clientMessageId: 'i' },
   ScheduleMessage: { message: { clientMessageId: 'i' } },
   SendMessage: { clientMessageId: 'i' },
   SendMessages: { messages: [{ clientMessageId: 'i' }] },
+  UseElement: { clientMessageId: 'i' },
+  UseView: { clientMessageId: 'i' },
 };
 
 test('docs/reference/api.md allows a repeat with an id for exactly the writes that carry one', () => {
@@ -32,7 +36,7 @@ test('docs/reference/api.md allows a repeat with an id for exactly the writes th
 test('the server proposes a command again only for these writes', () => {
   // A node repeats its own command, with the random id or token that it has drawn. A client's repeat would draw another.
   const ONLY_BY_A_NODE = ['CreateIncomingHook', 'CreateOutgoingHook', 'CreatePrivateChannel', 'EraseUser', 'MakeChannelPrivate', 'Register',
-    'RenewSession', 'StopMail'];
+    'RenewSession', 'SetView', 'StopMail'];
   const ONLY_BY_A_CLIENT = ['FinalizeUpgrade']; // it is not forwarded, so a node that stops leading cannot repeat it
   const METHODS = {
     'handlers_erasure.c erase_prepare': ['EraseUser'],
@@ -42,7 +46,9 @@ test('the server proposes a command again only for these writes', () => {
     'handlers_import.c import_prepare': ['ImportUser'],
     'handlers_import_channel.c prepare_command': ['ImportChannel'],
     'handlers_import_messages.c messages_prepare': ['ImportMessages'],
-    'handlers_interactions.c prepare': ['PressButton', 'RunCommand'],
+    'handlers_interactions.c interactions_prepare': ['OpenHome', 'PressButton', 'RunCommand', 'RunShortcut', 'UseElement'],
+    'handlers_set.c plan': ['SetView'],
+    'handlers_use.c plan': ['UseView'],
     'handlers_joins.c join_prepare': ['JoinChannel'],
     'handlers_joins.c leave_prepare': ['LeaveChannel'],
     'handlers_joins.c settings_prepare': ['SetChannelSettings'],

@@ -6,6 +6,7 @@
 #include "blocks/blocks.h"
 #include "slack/ids.h"
 #include "slack/send.h"
+#include "slack/tickets.h"
 
 #define OPERATION(name) RAFTOGRAM__V1__SET_VIEW_REQUEST__OPERATION__##name
 /* Bolt for Python sends an acknowledgement from another thread, so a later views.update often

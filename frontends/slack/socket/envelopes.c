@@ -262,7 +262,6 @@ static json_t *press_json(const struct socket *socket, const struct slack_batch 
 {
     const struct slack_event *event = &batch->events[0];
     const Raftogram__V1__Interaction *press = event->entry->interaction;
-    const char *user_id = event->entry->author_id;
     const bool is_ephemeral = is_on_private_answer(event);
     const struct slack_id channel = slack_channel_id(batch->origin);
     json_t *use = slack_use_json(press, message, batch->buttons, batch->button_count);
@@ -282,14 +281,11 @@ static json_t *press_json(const struct socket *socket, const struct slack_batch 
                                  slack_ts(0, 0, event->target->about_thread_sequence).text));
     }
     json_decref(use);
-    return json_pack("{s:s, s:{s:s, s:s, s:s, s:s}, s:{s:s, s:o}, s:n, s:{s:s, s:o}, s:o, s:O*, "
-                     "s:o, s:[o]}",
-                     "type", "block_actions", "user", "id", slack_id('U', user_id).text, "username",
-                     user_id, "name", user_id, "team_id", SLACK_TEAM_ID, "team", "id",
-                     SLACK_TEAM_ID, "domain", domain_json(socket), "enterprise", "channel", "id",
-                     channel.text, "name", slack_name_json(origin_name(batch)), "container",
-                     container, "message", is_ephemeral ? NULL : message, "state", state, "actions",
-                     action);
+    json_t *json = json_pack("{s:s, s:{s:s, s:o}, s:o, s:O*, s:o, s:[o]}", "type", "block_actions",
+                             "channel", "id", channel.text, "name",
+                             slack_name_json(origin_name(batch)), "container", container, "message",
+                             is_ephemeral ? NULL : message, "state", state, "actions", action);
+    return slack_merge(json, actor_json(socket, batch));
 }
 
 /* ---- shortcuts and views ---- */

@@ -22,11 +22,6 @@ static const struct record_field view_fields[] = {
     RECORD_INTERNAL(view, values, VIEW_VALUES_BYTES_MAX),
 };
 
-static const struct record_field ledger_fields[] = {
-    RECORD_FIELD(stored_ledger, bot_id, ACCOUNT_ID_BYTES_MAX, MEANS_USER_ID),
-    RECORD_INTERNAL(stored_ledger, entries, LEDGER_ENTRY_BYTES *LEDGER_ENTRIES_MAX),
-};
-
 static bool is_listed(struct checker *checker, const struct key_parts *parts, enum ledger_kind kind,
                       uint64_t id)
 {
@@ -105,18 +100,6 @@ const struct record_type view_use_record = {
     .on_channel_deletion = POLICY_UNRELATED,
     .on_restore = RESTORE_KEEPS,
     .is_orphan = is_unlisted,
-};
-
-const struct record_type view_ledger_record = {
-    .name = "ledger of views",
-    .format = 12,
-    .key = {KEY_TAG("Al"), KEY_APP, KEY_SUBJECT},
-    .value = {VALUE_STRUCT(stored_ledger, ledger_fields)},
-    .on_export = NOT_EXPORTED,
-    .if_lost = "left out; the person's modals of that app are closed",
-    .on_erasure = POLICY_REMOVED,
-    .on_channel_deletion = POLICY_UNRELATED,
-    .on_restore = RESTORE_KEEPS,
 };
 
 /* An erasure goes in this order, and so leaves no orphan between two steps. */

@@ -3,6 +3,10 @@
 #include "chat/views/stale_views.h"
 #include "services/job_list.h"
 
+#ifndef VIEW_SWEEP_INTERVAL_MS
+#define VIEW_SWEEP_INTERVAL_MS 5000
+#endif
+
 static bool is_needed(struct chat *chat)
 {
     return chat_has_accounts(chat);
@@ -16,7 +20,7 @@ static int take_step(struct job_step *step)
 
 static const struct leader_job sweep_job = {
     .name = "erase_views",
-    .idle_ms = 5000,
+    .idle_ms = VIEW_SWEEP_INTERVAL_MS,
     .busy_ms = 4,
     .state_size = sizeof(struct view_scan),
     .is_needed = is_needed,

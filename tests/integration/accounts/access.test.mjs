@@ -177,6 +177,16 @@ const TABLE = {
     PostToHook: { right: null, request: { secret: 'unknown', content: 'x' }, on: unary },
   },
   // Push is off here. push/subscriptions.test.mjs has who may call them when it is on.
+  'raftogram.v1.Apps': {
+    SetAppFeatures: { right: 'users', request: { botId: 'nobody' }, on: unary },
+    ListApps: { right: null, request: {}, on: unary },
+    RunShortcut: { right: 'read', request: { botId: 'nobody', callbackId: 'x', channelId: 'a', sequence: 1 }, on: unary },
+    OpenHome: { right: null, request: { botId: 'nobody' }, on: unary },
+    SetView: { right: null, request: { operation: 'UPDATE', viewId: 'V' }, on: unary },
+    GetViews: { right: null, request: { botId: 'nobody' }, on: unary },
+    UseView: { right: null, request: { viewId: 'V' }, on: unary },
+    ReadInteraction: { right: 'read', request: { channelId: 'a', sequence: 1 }, on: unary },
+  },
   'raftogram.v1.Push': {
     GetPushKey: { right: null, request: {}, on: unary },
     RegisterPush: { right: null, request: {}, on: unary },

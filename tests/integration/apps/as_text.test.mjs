@@ -71,8 +71,10 @@ test('commands, presses and private answers say where they belong', async (t) =>
   await person.seen(/:deploy\S* PRIVMSG ann :\[private answer in #web\] sure\?$/);
   await team.call(ann, 'PressButton', { channelId, sequence, actionId: 'a0' });
   assert.equal((await app.next(/Pressed/)).text, '[pressed in this conversation] Pressed "Yes"');
+  await team.call(bot, 'SetAppFeatures', { features: { hasHome: true } });
+  await team.call(ann, 'OpenHome', { botId: 'deploy' }); // neither IRC nor MCP shows it
   await team.call(ann, 'SendMessage', { channelId, payload: base64('[command in #ops] /deploy db') });
-  assert.equal((await app.next(/deploy db/)).text, '[sent by ann] [command in #ops] /deploy db');
+  assert.equal((await app.next('PRIVMSG')).text, '[sent by ann] [command in #ops] /deploy db');
 
   const { messages } = await callTool(node, bot, 'read_messages', { channelId });
   assert.deepEqual(messages.map(({ interaction, aboutChannelId }) => interaction ?? aboutChannelId),

@@ -23,7 +23,8 @@ search: {enabled: true}
 files: {quota: 64MiB}`;
 
 // ImportChannel finds its channel by the source key. The tests in import/ cover it, and those in guests/ GetUsers.
-const WITHOUT_ROW = ['GetUsers', 'ImportChannel'];
+// A trigger is looked up only in the caller's own channels, as private_access.test.mjs checks.
+const WITHOUT_ROW = ['SetView', 'GetViews', 'GetUsers', 'ImportChannel'];
 
 // Most calls are refused, and their stack traces would cost much of the CPU time.
 Error.stackTraceLimit = 0;
@@ -37,7 +38,7 @@ test('every method with a channel id has a row', () => {
   const namesChannel = ({ fields }) => fields.some(({ name, message }) => /channel_id/.test(name) || (message && namesChannel(message)));
   const rows = Object.keys(CALLS).map(methodOf);
   const methods = [...registry].filter(({ kind }) => kind === 'service').flatMap((service) => service.methods);
-  assert.deepEqual(methods.filter(({ name, input }) => namesChannel(input) && !rows.includes(name)).map(({ name }) => name), WITHOUT_ROW);
+  assert.deepEqual(methods.filter(({ name, input }) => namesChannel(input) && !rows.includes(name)).map(({ name }) => name).sort(), WITHOUT_ROW.sort());
 });
 
 describe('permissions in channels', () => {

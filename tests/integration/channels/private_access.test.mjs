@@ -28,6 +28,8 @@ const MISMATCH = 'PERMISSION_DENIED AUTHOR_MISMATCH';
 const NO_TARGET = 'NOT_FOUND TARGET_NOT_FOUND';
 const NO_COMMAND = 'NOT_FOUND COMMAND_NOT_FOUND';
 const NO_BUTTON = 'NOT_FOUND BUTTON_NOT_FOUND';
+const NO_SHORTCUT = 'NOT_FOUND SHORTCUT_NOT_FOUND';
+const NO_TRIGGER = 'NOT_FOUND TRIGGER_INVALID';
 const NOT_PUBLIC = 'FAILED_PRECONDITION NOT_PUBLIC';
 const NO_ACCOUNTS = 'FAILED_PRECONDITION ACCOUNTS_DISABLED';
 const TRIMMED = 'OUT_OF_RANGE CURSOR_TRIMMED';
@@ -91,6 +93,10 @@ const ON_CHANNEL = {
   UseElement: [[on({ sequence: 1, blockId: 'b', actionId: 'x', clientMessageId: 'i' }), NO_TARGET, FORBIDDEN, NO_BUTTON], [on({ sequence: 5, blockId: 'b', actionId: 'x' }), NO_BUTTON, FORBIDDEN, NO_BUTTON]],
   PressButton: [[on({ sequence: 1, actionId: 'x' }), NO_TARGET, FORBIDDEN, NO_BUTTON], [on({ sequence: 5, actionId: 'x' }), NO_BUTTON, FORBIDDEN, NO_BUTTON]],
   GetInteraction: [[on({ sequence: 1 }), NO_TARGET, FORBIDDEN, NO_TARGET], [on({ sequence: 5 }), NO_TARGET, FORBIDDEN, NO_TARGET]],
+  ReadInteraction: [[on({ sequence: 5 }), NO_TARGET, FORBIDDEN, NO_TARGET]],
+  RunShortcut: [[on({ botId: 'none', callbackId: 'x', sequence: 1 }), NO_TARGET, FORBIDDEN, NO_SHORTCUT]],
+  SetView: [[(channelId) => ({ trigger: { channelId, sequence: 5 } }), NO_TRIGGER, NO_TRIGGER, NO_TRIGGER]],
+  GetViews: [[(channelId) => ({ trigger: { channelId, sequence: 5 } }), NO_TRIGGER, NO_TRIGGER, NO_TRIGGER]],
   GetPresence: [[on(), OK, FORBIDDEN, OK]],
   SendSignal: [[on({ kind: 'typing' }), OK, FORBIDDEN, OK], [on({ kind: 'typing', userId: 'ann' }), MISMATCH, FORBIDDEN, OK]],
   UpdateChannel: [[on({ name: 'New' }), FORBIDDEN, FORBIDDEN, OK]],
@@ -189,8 +195,8 @@ const SLACK_FROM_LIST = ['conversations.info', 'conversations.open', 'conversati
 const SLACK_OF_APP = ['chat.postEphemeral', 'files.completeUploadExternal', 'conversations.create', 'apps.connections.open'];
 const SOCKET_EVENTS = { MESSAGE: 'message', CHANGE: 'message_changed', DELETION: 'message_deleted', REACTION: 'reaction_added',
   REMOVED_REACTION: 'reaction_removed', MENTION: 'app_mention', JOINED: 'member_joined_channel', LEFT: 'member_left_channel',
-  COMMAND: 'slash_commands', PRESS: 'interactive' };
-const SLACK_UNRELATED = 'api.test auth.test emoji.list team.info bots.info users.list users.info users.lookupByEmail files.getUploadURLExternal'.split(' ');
+  COMMAND: 'slash_commands', PRESS: 'interactive', TYPED: 'interactive' };
+const SLACK_UNRELATED = 'api.test auth.test emoji.list team.info bots.info users.list users.info users.lookupByEmail views.open views.publish views.push views.update files.getUploadURLExternal'.split(' ');
 SLACK_UNRELATED.push('apps.manifest.validate', 'chat.deleteScheduledMessage', 'usergroups.list', 'usergroups.users.list', 'users.profile.get');
 
 // The same for IRC. `$` is the channel, and MSGID is one of its messages.
@@ -258,7 +264,7 @@ const UNRELATED = `Status TransferLeadership Compact ListKeys Backup Verify AddM
   SetPreference ListPreferences GetPushKey RegisterPush UnregisterPush TestPush ImportUser SetNotifications GetNotifications StopMail
   RequestPasswordReset SetEmail ConfirmEmail TestMail GetMailStatus
   SetEmoji DeleteEmoji ListEmoji GetEmoji CancelScheduled
-  BeginTotp ConfirmTotp RemoveTotp SetCommands ListCommands
+  BeginTotp ConfirmTotp RemoveTotp SetCommands ListCommands SetAppFeatures ListApps OpenHome UseView
   SetGuest SetGroup DeleteGroup ListGroups SetOrganization GetOrganization GetLogo`.split(/\s+/);
 
 // `page`: must not mention the channel. `protocol`: serves the methods above.

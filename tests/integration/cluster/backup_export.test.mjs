@@ -60,6 +60,8 @@ mail: {url: "smtp://127.0.0.1:${relay.address().port}", from: chat@example.com}`
   await team.call(team.root, 'SetGroup', { groupId: 'oncall', memberIds: ['bob'] });
   await team.call(team.root, 'CreateBot', { userId: 'ship' });
   await team.call(team.root, 'SetCommands', { botId: 'ship', commands: [{ name: 'deploy' }] });
+  const publisher = { authorization: `Bearer ${(await team.call(team.root, 'CreateToken', { userId: 'ship', name: 'home' })).token}` };
+  await team.call(publisher, 'SetView', { operation: 'PUBLISH', userId: 'ann', content: '{"type":"home","blocks":[]}' });
   await team.call(await team.join('gil'), 'JoinChannel', { channelId: 'a' });
   await team.call(team.root, 'SetGuest', { userId: 'gil', isGuest: true, untilUnixMs: Date.now() + 3600_000 });
 

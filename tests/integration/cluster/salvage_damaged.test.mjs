@@ -129,6 +129,7 @@ async function populate() {
   for (const name of ['lost', 'kept']) {
     await call('root', 'CreateBot', { userId: `${name}-app` });
     await call('root', 'SetCommands', { botId: `${name}-app`, commands: [{ name, description: `the ${name} command` }] });
+    await call('root', 'SetAppFeatures', { botId: `${name}-app`, features: { hasHome: true, description: `the ${name} features` } });
   }
   await runImport();
   ids.hook = await call('ann', 'CreateIncomingHook', { channelId: 'general', name: 'ci' });
@@ -358,6 +359,13 @@ test('a damaged app is left out, and the names of its commands are free again', 
   await restore();
   assert.deepEqual((await call('root', 'ListCommands')).commands.map(({ name }) => name), ['kept']);
   await call('root', 'SetCommands', { botId: 'kept-app', commands: [{ name: 'lost' }] });
+});
+
+test("an app's damaged features are left out", async () => {
+  damage('the lost features', { width: 2 });
+  assert.match(await salvage(), /app features.*: left out/);
+  await restore();
+  assert.deepEqual((await call('root', 'ListApps')).apps.filter(({ features }) => features.hasHome).map(({ botId }) => botId), ['kept-app']);
 });
 
 test('a blank page costs the messages on it', async () => {

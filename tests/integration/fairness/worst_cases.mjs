@@ -8,6 +8,7 @@ import {
   largeEmoji, largeGroups, largeMessages, listeners, longId, longThread, longUrl, manyEmoji, mention, ownMentions, people, privateChannels, publicChannel, quotes,
   send, times, tokens, upload, words,
 } from './states.mjs';
+import { VIEW_CASES } from './view_cases.mjs';
 import { MIB, Person } from './workspace.mjs';
 
 /**
@@ -417,6 +418,7 @@ const writes = {
     const { scheduled } = await member.call('ScheduleMessage', later({ channelId: await publicChannel(member) }));
     return { request: { scheduledId: scheduled.scheduledId }, mayFail: ['NOT_FOUND'] };
   },
+  ...VIEW_CASES,
   async RunCommand(member) {
     await newBot(member, 'runner');
     return { request: { channelId: await publicChannel(member, longId()), name: 'runner', text: controls(16384) } };

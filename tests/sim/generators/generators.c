@@ -29,6 +29,7 @@ extern const struct generator shares_generator;
 extern const struct generator slack_generator;
 extern const struct generator streams_generator;
 extern const struct generator trash_generator;
+extern const struct generator views_generator;
 
 const struct generator *const team_generators[] = {
     &accounts_generator,
@@ -59,5 +60,6 @@ const struct generator *const team_generators[] = {
     &slack_generator,
     &invites_generator,
     &streams_generator,
+    &views_generator,
     NULL,
 };

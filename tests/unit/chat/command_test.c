@@ -128,6 +128,9 @@ static struct command example(enum command_kind kind)
     case COMMAND_NOTIFICATIONS:
     case COMMAND_APPS:
     case COMMAND_INTERACTION:
+    case COMMAND_APP_EVENT:
+    case COMMAND_APP_FEATURES:
+    case COMMAND_VIEW:
     case COMMAND_SLACK:
     case COMMAND_TICKET:
     case COMMAND_SCHEDULED:

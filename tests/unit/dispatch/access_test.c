@@ -194,8 +194,17 @@ static const struct method_case {
     {DISPATCH_DELETE_EMOJI, "", 0},
     {DISPATCH_LIST_EMOJI, "{}", 0},
     {DISPATCH_GET_EMOJI, "{}", 0},
+    {DISPATCH_SET_APP_FEATURES, "{\"botId\":\"robot\"}", AUTH_USERS},
+    {DISPATCH_LIST_APPS, "{}", 0},
     {DISPATCH_USE_ELEMENT,
      "{\"channelId\":\"a\",\"sequence\":1,\"blockId\":\"b\",\"actionId\":\"x\"}", AUTH_READ},
+    {DISPATCH_RUN_SHORTCUT,
+     "{\"botId\":\"b\",\"callbackId\":\"x\",\"channelId\":\"a\",\"sequence\":1}", AUTH_READ},
+    {DISPATCH_OPEN_HOME, "{\"botId\":\"b\"}", 0},
+    {DISPATCH_SET_VIEW, "{\"trigger\":{}}", 0},
+    {DISPATCH_GET_VIEWS, "{\"botId\":\"b\"}", 0},
+    {DISPATCH_USE_VIEW, "{}", 0},
+    {DISPATCH_READ_INTERACTION, "{\"channelId\":\"a\",\"sequence\":1}", AUTH_READ},
     {DISPATCH_FIND_CHANNEL_NAME, "{}", 0},
     {DISPATCH_BIND_CHANNEL_NAME, "", 0}, /* tests/integration/slack/names.test.mjs */
 };

@@ -39,7 +39,7 @@ def _idempotency_level(path: str) -> int:
 def _is_idempotent(path: str, request: Proto) -> bool:
     if isinstance(request, pb.CreateChannelRequest):
         return bool(request.channel_id)
-    if isinstance(request, pb.SendMessageRequest | pb.RunCommandRequest | pb.PressButtonRequest):
+    if hasattr(request, "client_message_id"):  # A message or an interaction.
         return bool(request.client_message_id)
     if isinstance(request, pb.ScheduleMessageRequest):
         return bool(request.message.client_message_id)

@@ -95,6 +95,8 @@ export const CALLS = {
     await session.call('CancelScheduled', { scheduledId: scheduled.scheduledId });
   }),
   GetInteraction: call(({ root }) => ({ sequence: root })),
+  ReadInteraction: call(({ root }) => ({ sequence: root })),
+  RunShortcut: call(({ root }) => ({ sequence: root, botId: 'unknown', callbackId: 'x' })),
   DiscardUpload: call(({ fileId }) => ({ fileId })),
   UploadFile: custom(uploadFile),
   FindImported: call({ sourceKeys: ['x'] }),

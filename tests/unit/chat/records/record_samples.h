@@ -34,6 +34,7 @@
 #include "chat/slack/slack.h"
 #include "chat/slack/ticket.h"
 #include "chat/trash/trash.h"
+#include "chat/views/view.h"
 #include "unit/chat/recorded_log.h"
 
 #define SAMPLES_CHANNELS_MAX 32
@@ -366,6 +367,44 @@ static inline void samples_use_app(struct chat *chat, int64_t now_ms)
     }
 }
 
+/* The app of samples_use_app() has a Home, which is opened, and a modal, which is submitted. */
+static inline void samples_use_views(struct chat *chat, int64_t now_ms)
+{
+    const struct view view = {bytes_of_text("shipper"), bytes_of_text("careful"),
+                              .content = {"{}", 2}};
+    struct interaction interaction = {.type = INTERACTION_VIEW_SUBMISSION,
+                                      .bot_id = view.bot_id,
+                                      .user_id = view.user_id,
+                                      .new_id =
+                                          bytes_of_text("pv0000000000000000000000000000a996")};
+    struct buf submission = {0};
+    app_event_encode(&interaction, &submission);
+    struct view_change changes[] = {
+        {VIEW_PUBLISH, .view = view},
+        {VIEW_OPEN, 1, 1, (uint64_t)now_ms, .view = view},
+        {VIEW_USE_SUBMIT, 1, .interaction = buf_bytes(&submission), .view = view},
+    };
+    changes[1].view.external_id = bytes_of_text("ticket");
+    interaction.type = INTERACTION_HOME_OPENED;
+    for (size_t i = 0; i <= RECORD_COUNT(changes); i++) {
+        struct buf value = {0};
+        struct buf entry = {0};
+        struct command command = {.kind = COMMAND_VIEW};
+        if (i < RECORD_COUNT(changes)) {
+            view_change_encode(&changes[i], &value);
+        } else {
+            command.kind = COMMAND_APP_EVENT;
+            app_event_encode(&interaction, &value);
+        }
+        command.value = buf_bytes(&value);
+        account_subject_key(i < 2 ? view.bot_id : view.user_id, command.guard.subject);
+        command_encode(&command, &entry);
+        samples_take(chat, &entry, now_ms);
+        buf_finish(&value);
+    }
+    buf_finish(&submission);
+}
+
 static inline void samples_schedule(struct chat *chat, int64_t now_ms)
 {
     const struct scheduled_change change = {.added = {.user_id = bytes_of_text("visitor"),
@@ -487,6 +526,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_trash_channel(samples->chat, samples->now_ms);
     samples_move_channel(samples->chat, samples->now_ms);
     samples_index_addresses(samples->chat, samples->now_ms);
+    samples_use_views(samples->chat, samples->now_ms);
     samples_schedule(samples->chat, samples->now_ms);
     samples_name_channel(samples->chat, samples->now_ms);
     samples_add_emoji(samples->chat, samples->now_ms);

@@ -400,7 +400,7 @@ class SetViewRequest(_message.Message):
     keeps_submission: _builtins.bool
     """of PUSH: it is not the response to the submission that is its trigger"""
     request_id: _builtins.str
-    """non-empty: a repeat has no effect while the view is unchanged"""
+    """optional; the call has no effect if the view's latest change had the same one"""
     @_builtins.property
     def trigger(self) -> _messaging_pb2.InteractionResponse:
         """the interaction that it responds to"""
