@@ -26,12 +26,12 @@ export function openAppDialog(botId, title, content, corner) {
   return dialog;
 }
 
-/** @type {(botId: string, confirm: import('./json.js').Json) => Promise<boolean>} Takes an element's `confirm`, or an attachment's. */
+/** @type {(botId: string, confirm: import('./json.js').Json) => Promise<boolean>} */
 export function confirmedForApp(botId, confirm) {
   const title = make('h2', { dir: 'auto' }, lineOf(confirm.title) || 'Are you sure?');
   const text = Object.assign(paragraph(objectNodes(confirm.text, { left: CONFIRM_ELEMENTS_MAX })), { id: newId() });
-  const deny = button(lineOf(confirm.deny ?? confirm.dismiss_text) || 'Cancel', () => dialog.close());
-  const agree = button(lineOf(confirm.confirm ?? confirm.ok_text) || 'OK', () => dialog.close('yes'), confirm.style === 'danger' ? 'button danger' : 'button primary');
+  const deny = button(lineOf(confirm.deny) || 'Cancel', () => dialog.close());
+  const agree = button(lineOf(confirm.confirm) || 'OK', () => dialog.close('yes'), confirm.style === 'danger' ? 'button danger' : 'button primary');
   // The second half of a double click may land on it.
   agree.addEventListener('click', (event) => { if (event.detail > 1) event.stopImmediatePropagation(); }, { capture: true });
   const dialog = openAppDialog(botId, title, make('div', { class: 'app-form' }, make('div', { class: 'app-body' }, title, text), make('div', { class: 'app-foot' }, deny, agree)));

@@ -70,6 +70,9 @@ const BLOCKS = {
 /** @type {Drawer} */
 export const blockElement = (block, context) => (rowOf(BLOCKS, block.type) ?? unsupported)(block, context);
 
+/** @param {Json} action Only its link is served. */
+const legacyAction = ({ url, text }) => (url ? paragraph(linkNodes(url, textOf(text))) : unsupported());
+
 /** @type {Drawer} */
 export function attachmentElement(attachment, context) {
   const { budget } = context;
@@ -82,7 +85,7 @@ export function attachmentElement(attachment, context) {
     fieldsOf(attachment.fields, budget, (field) => make('div', { class: field.short ? null : 'is-wide' }, title(field.title), marked(field.value))),
     ...drawEach(objectsOf(attachment.blocks), budget, (block) => blockElement(block, context)),
     imageUrl ? imageLink(imageUrl, '') : null,
-    objectsOf(attachment.actions).length > 0 ? actions({ type: 'attachment', block_id: attachment.callback_id, elements: attachment.actions }, context) : null,
+    objectsOf(attachment.actions).length > 0 ? make('div', { class: 'block-row' }, ...drawEach(objectsOf(attachment.actions), budget, legacyAction)) : null,
     attachment.footer || date ? make('div', { class: 'block-row block-small' }, marked(attachment.footer), date && make('span', {}, dayAndTime(date.getTime()))) : null);
   if (!body.hasChildNodes() && !attachment.pretext) body.append(marked(attachment.fallback) ?? '');
   const hex = /^#?((?:[\da-f]{3}){1,2})$/i.exec(stringOf(attachment.color))?.[1];

@@ -42,7 +42,7 @@ function pressable({ text, value, url, accessibility_label: spoken }, { budget, 
   return element;
 }
 
-/** @type {(label: string, sign: Node | string, action: () => unknown) => HTMLElement} */
+/** @type {(label: string, sign: Node, action: () => unknown) => HTMLElement} */
 function signButton(label, sign, action) {
   const element = Object.assign(button('', action, 'icon-button'), { ariaLabel: label, title: label });
   element.append(sign);
@@ -65,11 +65,11 @@ function overflow({ options }, slot) {
 /** @type {Maker} */
 function feedback(spec, { commit }) {
   /** @type {HTMLElement[]} */
-  const buttons = [[spec.positive_button, '👍', 'Good'], [spec.negative_button, '👎', 'Bad']].map(([side, sign, label], i) =>
-    signButton(lineOf(side?.text) || label, sign, async () => {
+  const buttons = [[spec.positive_button, 'Good'], [spec.negative_button, 'Bad']].map(([side, label], i) =>
+    signButton(lineOf(side?.text) || label, icon('thumb'), async () => {
       if (await commit({ value: stringOf(side?.value) })) buttons.forEach((other, j) => { other.ariaPressed = String(i === j); });
     }));
-  return { node: make('div', { class: 'block-row' }, ...buttons) };
+  return { node: make('div', { class: 'block-row block-feedback' }, ...buttons) };
 }
 
 /** @type {Record<string, Maker>} */

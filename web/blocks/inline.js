@@ -1,6 +1,6 @@
 // The pieces of an app's texts: words with emoji, links, mentions and dates.
 import { withVisibleControls } from '../lib/bidi.js';
-import { make } from '../lib/dom.js';
+import { icon, make } from '../lib/dom.js';
 import { clockTime, dayName } from '../lib/format.js';
 import { wellFormed } from '../lib/text.js';
 import { shortCodeAt, withEmoji } from '../markup/emoji.js';
@@ -113,4 +113,4 @@ export function dateNodes({ timestamp, format, url, fallback }) {
 }
 
 /** @type {(url: unknown, label: unknown) => HTMLElement} Loading it would tell its host who reads the message. */
-export const imageLink = (url, label) => make('div', { class: 'text block-image' }, ...linkNodes(targetOf(url)?.href, lineOf(label) || 'Image'));
+export const imageLink = (url, label) => make('div', { class: 'text block-image' }, icon('image'), ...linkNodes(targetOf(url)?.href, lineOf(label) || 'Image'));

@@ -38,7 +38,7 @@ export const botButtons = {
   showStream: /** @type {(box: HTMLElement, channelId: string, sequence: string) => unknown} */ (() => {}),
 };
 
-// The buttons that a node derives from blocks lack their rows and their `confirm`, and are never shown.
+// A first sieve: metadata may match too.
 export const hasBlocks = ({ layout = '' }) => /"(blocks|attachments)"\s*:\s*\[\s*\{/.test(layout);
 
 function textOf(message) {
@@ -316,7 +316,8 @@ export function fillMessage(element, { view, place, isOwn, may, me, quote, threa
     ['blocks', isRich, () => make('div', { class: 'bot-layout' })], // it outlasts edits, with what was typed into it
     ['files', message.files?.length > 0, () => attachmentsElement(message.files)],
     ['previews', LINK_WITH_PLACE.test(message.text ?? '') && version, () => { previews = make('div'); return previews; }],
-    ['buttons', !isRich && message.buttons?.length > 0 && JSON.stringify(message.buttons), () => botButtons.elementOf(place, message)],
+    // Those that a node has derived from blocks are drawn in their rows.
+    ['buttons', !(isRich && message.layout.includes('"type":"button"')) && message.buttons?.length > 0 && JSON.stringify(message.buttons), () => botButtons.elementOf(place, message)],
     ['flags', !isDeleted && flags !== '' && flags, () => make('div', { class: 'edited is-apart flags' }, flags)],
     ['reactions', reactions.length > 0, () => make('div', { class: 'reactions' })],
     ['pending', Boolean(pending) && `${pending.note} ${pending.editId}`, () => pendingNote(pending)],

@@ -11,6 +11,12 @@ import { authorOf } from '../lib/story.js';
 
 /** @typedef {import('./search_marks.js').Phrase} Phrase */
 
+/** @param {import('../raftogram.js').StoredMessage} message Without their rows, a poll's buttons cannot be told apart. */
+function hasButtons(message) {
+  const labels = (message.buttons ?? []).map(({ label }) => label);
+  return labels.length > 0 && (!hasBlocks(message) || new Set(labels).size === labels.length);
+}
+
 /**
  * @param {import('./search_editors.js').Hit} hit
  * @param {Phrase[]} phrases
@@ -31,5 +37,5 @@ export function hitElement({ channelId, message, text, editorId }, phrases, chan
     nameElement(authorOf(message), { className: 'hit-author' }), ' ', senderNote(message), ' ',
     editorId ? make('span', { class: 'edited' }, 'edited', ...editorNote(editorId)) : null,
     line ? make('span', { class: 'hit-text', dir: 'auto' }, ...snippetNodes(line, marked, message.mentioned)) : null, ...files),
-  message.buttons?.length && !hasBlocks(message) ? botButtons.elementOf({ channelId, isCard: true }, message) : null);
+  hasButtons(message) ? botButtons.elementOf({ channelId, isCard: true }, message) : null);
 }

@@ -33,6 +33,7 @@ import { memory } from '../lib/memory.js';
  */
 
 const LABEL_EMOJI_MAX = 24;
+const KEEP_MS = 15 * 60000; // a stack closes after 55 minutes without a use
 const ACKNOWLEDGED_MS = 1000;
 
 /** @type {(element: HTMLElement, text: string) => void} */
@@ -77,7 +78,9 @@ export class Modal {
     // A browser lets a page refuse only every other `cancel`.
     this.#dialog.addEventListener('keydown', (event) => { if (event.key === 'Escape' && !isOfInputMethod(event)) this.#escape(event); });
     this.#dialog.addEventListener('cancel', (event) => { if (event.cancelable) this.#escape(event); });
+    const timer = setInterval(() => this.#report('KEEP'), KEEP_MS);
     this.#dialog.addEventListener('close', () => {
+      clearInterval(timer);
       options.controller.abort();
       if (this.#pages.length > 0) this.#close('CLEAR');
     });
@@ -160,8 +163,7 @@ export class Modal {
     const { client, onStored } = this.#options;
     const [key, last] = [JSON.stringify([viewId, use]), this.#attempt];
     if (last?.key === key && (last.state === 'sending' || last.state === 'waiting')) return true; // a double click
-    // The app still gets what it has not responded to, and must not get it twice.
-    const clientMessageId = last?.key === key && last.state !== 'answered' ? last.clientMessageId : newCallId();
+    const clientMessageId = last?.key === key && last.state === 'failed' ? last.clientMessageId : newCallId();
     /** @type {Attempt} */
     const attempt = { key, clientMessageId, state: 'sending', isSubmission: use.operation === 'SUBMIT' };
     if (!this.#submit.ariaDisabled) this.#attempt = attempt;
@@ -205,12 +207,17 @@ export class Modal {
 
   /** @param {'CLOSE' | 'CLEAR'} operation It takes effect here at once. If the call fails, the views expire. */
   #close(operation) {
-    const request = { viewId: this.#top.view.viewId, operation, clientMessageId: newCallId() };
+    this.#report(operation);
     for (const { view, closing } of this.#pages.splice(operation === 'CLEAR' ? 0 : -1)) {
       this.#closedIds.add(view.viewId);
       closing.abort();
     }
     this.#attempt = undefined;
+  }
+
+  /** @param {'CLOSE' | 'CLEAR' | 'KEEP'} operation */
+  #report(operation) {
+    const request = { viewId: this.#top.view.viewId, operation, clientMessageId: newCallId() };
     if (!this.#isEnded) whenConnected(null, () => this.#options.client.call('UseView', request, UNHELD)).catch(() => {});
   }
 }

@@ -73,6 +73,7 @@ test('what is typed outlasts an update, a pushed view, a silent app and the end 
   await field(page, 'Other').fill('Not sent');
   await setView('CLEAR', { viewId });
   await see(page, '.app-dialog', 'can no longer be sent');
+  assert.ok(await page.evaluate(async () => (await window.importApp()).client.slackMs) < 8000, 'a read that has waited is no slow link');
   assert.deepEqual([await field(page, 'Title').inputValue(), await page.inputValue('#composer-text')], ['Half done', '']);
   await press(page, 'Close', '.app-dialog');
   await closed(page);
