@@ -18,7 +18,7 @@ export const newId = () => `block-${lastId += 1}`;
  */
 export function openAppDialog(botId, title, content, corner) {
   title.id = newId();
-  const source = make('p', { id: newId() }, nameElement(botId, { withId: true }), ' ', make('small', {}, 'This comes from an app, which gets your answers.'));
+  const source = make('p', { id: newId() }, nameElement(botId, { withId: true }), ' ', make('small', {}, 'This app gets your answers.'));
   const dialog = make('dialog', { class: 'app-dialog', 'aria-labelledby': title.id, 'aria-describedby': source.id },
     make('div', { class: 'app-band' }, avatar(botId), source, corner), content);
   dialog.addEventListener('close', () => dialog.remove());

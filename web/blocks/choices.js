@@ -1,7 +1,8 @@
 // What the selects of people and channels offer: the first page of what the user may list, or of a search in it.
-import { CALL_OPTIONS } from '../lib/forms.js';
+import { isGuest } from '../guests/guests.js';
 import { knownAccounts } from '../people/candidates.js';
 import { isPrivateId, titleOf } from '../people/channel_names.js';
+import { channelPage } from '../people/channel_pages.js';
 import { directory } from '../people/directory.js';
 import { nameText } from '../people/names.js';
 import { slices, tab } from '../store/state.js';
@@ -19,6 +20,8 @@ import { listOf } from './json.js';
  */
 
 const PAGE = 100;
+const SEARCHED_PAGES_MAX = 25; // the cluster searches channels by only one word
+const MEMBERS_MAX = 500;
 const FRESH_MS = 5000;
 
 /** @type {<Page>(read: (query: string) => Promise<Page>) => (query: string) => Promise<Page>} The selects of a screen share a call. */
@@ -32,20 +35,38 @@ function shared(read) {
 }
 
 const readPeople = shared((prefix) => directory.search({ prefix, limit: PAGE }));
-const readChannels = shared(async (query) => directory.client?.call('ListChannels', { query, limit: PAGE }, CALL_OPTIONS));
+const loadMembers = shared(async (channelId) => {
+  const page = await directory.client?.call('ListChannelMembers', { channelId, limit: MEMBERS_MAX });
+  await Promise.all(page?.members.map(({ userId }) => directory.load(userId)) ?? []);
+});
+const readChannels = shared(async (query) => {
+  const channels = [];
+  let cursor = '';
+  for (let left = query ? SEARCHED_PAGES_MAX : 1; directory.client && left > 0 && channels.length < PAGE; left -= 1) {
+    const { items, next } = await channelPage(directory.client, cursor, query, ({ isArchived }) => !isArchived);
+    channels.push(...items);
+    cursor = next;
+    if (!next) break;
+  }
+  return { channels: channels.slice(0, PAGE), hasMore: cursor !== '' || channels.length > PAGE };
+});
 
 /** @param {import('../raftogram.js').User[]} users */
 const peopleChoices = (users) => users.filter(({ isDisabled, isErased }) => !isDisabled && !isErased).slice(0, PAGE)
   .map(({ userId }) => ({ value: userId, label: nameText(userId) }));
 
-/** @type {Source} */
-export const people = {
+/** @type {(channelId: string) => Source} */
+export const people = (channelId) => ({
   placeholder: 'Choose a person',
   searchLabel: 'Search people',
   known: (query) => peopleChoices(knownAccounts(query)),
-  load: (query) => readPeople(query).then(({ users, hasMore }) => ({ choices: peopleChoices(users), hasMore })),
+  async load(query) {
+    if (isGuest()) await loadMembers(channelId); // a guest may not list the accounts
+    const { users, hasMore } = isGuest() ? { users: knownAccounts(query), hasMore: false } : await readPeople(query);
+    return { choices: peopleChoices(users), hasMore: hasMore || users.length > PAGE };
+  },
   labelOf: nameText,
-};
+});
 
 /** @param {import('../raftogram.js').Channel} channel */
 const kindOf = ({ isPrivate, isDirect, memberIds }) => (isDirect ? (memberIds.length > 2 ? 'mpim' : 'im') : isPrivate ? 'private' : 'public');
@@ -72,8 +93,9 @@ export function conversations(filter) {
     offers,
     known,
     async load(query) {
-      const page = await readChannels(query.match(/[\p{L}\p{M}\p{N}]+/u)?.[0] ?? '');
-      return { choices: [...known(query), ...page?.channels.filter(offers).map(channelChoice) ?? []], hasMore: Boolean(page?.hasMore) };
+      const { channels, hasMore } = await readChannels(query);
+      const own = known(query);
+      return { choices: [...own, ...channels.filter(offers).map(channelChoice)], hasMore: hasMore || own.length === PAGE };
     },
     labelOf(id) {
       const channel = slices.channels.get(id) ?? slices.otherChannels.get(id);

@@ -1,6 +1,6 @@
 // The elements that choose from a list. A multiple select is a native one that adds each choice to a row of chips.
 import { whenConnected } from '../lib/connection.js';
-import { icon, make } from '../lib/dom.js';
+import { icon, make, setText } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { slices } from '../store/state.js';
 import { newId } from './app_dialog.js';
@@ -53,9 +53,10 @@ class Select {
   #chosen = new Map();
   #chips = make('ul', { class: 'chips' });
   #search = make('input', { type: 'search', dir: 'auto', hidden: '' });
+  #found = make('p', { class: 'block-small', role: 'status', hidden: '' });
   /** @type {HTMLSelectElement} */
   field = make('select', { dir: 'auto' });
-  node = make('div', { class: 'block-select' }, this.#search, this.field, this.#chips);
+  node = make('div', { class: 'block-select' }, this.#search, this.#found, this.field, this.#chips);
 
   /**
    * @param {Json} spec
@@ -130,11 +131,12 @@ class Select {
 
   async #load() {
     const [source, query] = [this.#source, this.#search.value.trim()];
-    const page = await whenConnected(null, async () => source.load?.(query)).catch(() => undefined); // a guest may not list
+    const page = await whenConnected(null, async () => source.load?.(query)).catch(() => undefined);
     if (query !== this.#search.value.trim()) return;
     this.#choices = (page?.choices ?? source.known(query)).sort((a, b) => a.label.localeCompare(b.label));
     if (page?.hasMore) Object.assign(this.#search, { hidden: false, placeholder: source.searchLabel, ariaLabel: source.searchLabel });
-    this.field.size = query ? 5 : 0; // the matches show at once
+    this.#found.hidden = this.#search.hidden;
+    if (!this.#found.hidden) setText(this.#found, page?.hasMore ? 'The list has only the first ones. Search for others.' : this.#choices.length > 0 ? 'The list has the matches.' : 'Nothing matches.');
     this.set(this.get());
   }
 }
@@ -148,7 +150,7 @@ export function staticSelect(spec, slot) {
 }
 
 /** @type {Maker} */
-export const userSelect = (spec, slot) => new Select(spec, slot, people, initialOf(spec, 'user').map(ownId).filter(Boolean));
+export const userSelect = (spec, slot) => new Select(spec, slot, people(slot.channelId), initialOf(spec, 'user').map(ownId).filter(Boolean));
 
 /** @type {Maker} */
 export const channelSelect = (spec, slot) =>

@@ -337,13 +337,13 @@ const dayButton = (date) => make('button',
   { type: 'button', tabindex: '-1', 'data-action': 'jump', title: 'Jump to a date (J)', ...OPENS_DIALOG }, dayName(date), icon('calendar'));
 
 // Groups a message with the previous one, and gives it a line for a day or for "New". An action (/me) needs its
-// author's name.
+// author's name, and without that line a message's actions would cover the first of its blocks' buttons.
 export function arrange(element, message, previous, { isUnreadStart = false, isInThread = false }) {
   const date = new Date(Number(message.timestampUnixMs));
   const previousDate = previous ? new Date(Number(previous.timestampUnixMs)) : null;
   const isNewDay = !previousDate || dayNumber(date) !== dayNumber(previousDate);
   const isContinued = !isNewDay && !isUnreadStart && authorOf(previous) === authorOf(message) && !previous.senderId && !message.senderId &&
-    date - previousDate < GROUP_MS && isMemberChange(previous) === isMemberChange(message) && !message.text?.startsWith('/me ');
+    date - previousDate < GROUP_MS && isMemberChange(previous) === isMemberChange(message) && !message.text?.startsWith('/me ') && !hasBlocks(message);
   if (element.classList.contains('is-continued') !== isContinued) {
     element.classList.toggle('is-continued', isContinued);
     showTime(element.querySelector('time'));

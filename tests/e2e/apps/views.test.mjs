@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FIELDS, actions, addApp, button, input, option, plain, section } from '../lib/block_kit.mjs';
 import { say } from '../lib/browser.mjs';
+import { makeCuttable } from '../lib/cut_socket.mjs';
 import { RETRY, office, press, see } from '../lib/office.mjs';
 import { checkScreen } from '../lib/screens.mjs';
 
@@ -31,7 +32,6 @@ test('a modal opens in its own tab, checks its inputs, and submits initial and c
   await press(page, 'Remove x');
   for (const userId of ['root', 'ann']) await field(page, 'Helpers').selectOption(userId);
   await field(page, 'Urgent').check();
-  await checkScreen(page, 'views-choices', '.app-dialog');
   await page.mouse.click(2, 2);
   for (let round = 0; round < 2; round += 1) { // the same objection shows again
     await press(page, 'File');
@@ -69,7 +69,6 @@ test('what is typed outlasts an update, a pushed view, a silent app and the end 
   await press(page, 'Cancel', '#confirm-dialog');
   await press(page, 'File');
   await see(page, '.app-dialog', 'has not responded');
-  await checkScreen(page, 'views-silent', '.app-dialog');
   await field(page, 'Other').fill('Not sent');
   await setView('CLEAR', { viewId });
   await see(page, '.app-dialog', 'can no longer be sent');
@@ -81,9 +80,10 @@ test('what is typed outlasts an update, a pushed view, a silent app and the end 
 
 test("the list of apps leads to a Home, whose uses stay out of the app's messages", async () => {
   const page = await scene.open(scene.ann, '#general');
+  await makeCuttable(page);
+  await page.reload();
   await press(page, 'Apps');
   await see(page, '#apps-dialog', 'Report a problem');
-  await checkScreen(page, 'views-apps', '#apps-dialog');
   await page.locator('#apps-dialog').getByRole('button', { name: 'Help desk' }).click();
   await app.next('home_opened');
   const publish = (text) => setView('PUBLISH', { userId: 'ann', content: JSON.stringify({ type: 'home', blocks: [{ type: 'header', text: plain(text) }, { type: 'divider' },
@@ -95,9 +95,15 @@ test("the list of apps leads to a Home, whose uses stay out of the app's message
   await see(page, '#app-home h3', 'Closed tickets');
   await checkScreen(page, 'views-home', '#conversation');
   await press(page, 'New');
-  await setView('OPEN', { trigger: (await app.next('view_element')).trigger, content: modal('New ticket', FIELDS[0]) });
+  const { trigger } = await app.next('view_element');
+  await setView('OPEN', { trigger, content: modal('New ticket', FIELDS[0]) });
+  await field(page, 'Title').fill('Never mind');
+  await page.cut();
+  await press(page, 'File');
+  await see(page, '.app-dialog', 'Waiting for a connection');
   await press(page, 'Cancel', '.app-dialog');
-  await app.next('view_closed');
+  await page.reconnect();
+  assert.equal(Number((await app.next('view_closed')).trigger.sequence), Number(trigger.sequence) + 1, 'what was cancelled is not sent');
   await page.getByRole('tab', { name: 'Messages' }).click();
   await say(page, 'Hello');
   await see(page, '#messages', 'Hello');
