@@ -55,7 +55,7 @@ test('the server proposes a command again only for these writes', () => {
     'handlers_make_private.c submit': ['MakeChannelPrivate'],
     'handlers_threads.c follow_prepare': ['FollowThread'],
     'handlers_messenger.c messages_prepare_send': ['SendMessage', 'ScheduleMessage'],
-    'handlers_messenger.c send_messages_prepare': ['SendMessages'],
+    'handlers_messenger.c prepare_batch': ['SendMessages'],
     'handlers_notifications.c stop_prepare': ['StopMail'],
     'handlers_passwords.c take_session': ['Login', 'Register', 'RenewSession'],
     'handlers_preferences.c set_prepare': ['SetPreference'],

@@ -6,7 +6,7 @@
 #include "chat/records/record_queries.h"
 #include "raftogram/v1/apps.pb-c.h"
 #include "services/accounts/accounts.h"
-#include "services/apps/listing.h"
+#include "services/apps/apps.h"
 
 #include <stdlib.h>
 #include <string.h>

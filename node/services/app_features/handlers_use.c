@@ -1,7 +1,7 @@
 /* RunShortcut and OpenHome. Apply checks them against the app's features. */
 #include "chat/apps/extras.h"
 #include "raftogram/v1/apps.pb-c.h"
-#include "services/apps/interactions.h"
+#include "services/apps/apps.h"
 
 static bool check_bot_id(struct work *work, struct bytes bot_id)
 {

@@ -3,6 +3,8 @@
 #define RAFTOGRAM_SERVICES_APPS_H
 
 #include "dispatch/command_rows.h"
+#include "services/apps/interactions.h"
+#include "services/apps/listing.h"
 
 extern const struct service apps_service;
 

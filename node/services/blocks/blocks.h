@@ -3,6 +3,7 @@
 #define RAFTOGRAM_SERVICES_BLOCKS_H
 
 #include "dispatch/dispatch.h"
+#include "services/blocks/choices.h"
 
 extern const struct service blocks_service;
 

@@ -4,7 +4,7 @@
 #include "base/errors.h"
 #include "chat/apps/extras.h"
 #include "raftogram/v1/apps.pb-c.h"
-#include "services/apps/interactions.h"
+#include "services/apps/apps.h"
 #include "services/blocks/blocks.h"
 #include "services/blocks/choices.h"
 #include "services/blocks/versions.h"

@@ -1,8 +1,8 @@
 /* UseView. It checks the values against the view that it reads, and puts both into the command. */
 #include "base/errors.h"
 #include "services/accounts/accounts.h"
-#include "services/apps/interactions.h"
-#include "services/blocks/choices.h"
+#include "services/apps/apps.h"
+#include "services/blocks/blocks.h"
 #include "services/views/views_internal.h"
 
 static const Raftogram__V1__UseViewRequest *request_of(const struct work *work)
@@ -95,7 +95,7 @@ static bool plan_with_root(struct view_write *write, const json_t *root)
     if (write->change.operation == VIEW_USE_ELEMENT) {
         if (!blocks_find(root, request->block_id, request->action_id, &element) ||
             !blocks_is_dispatched(&element)) {
-            return work_refuse(write->work, COMMAND_ELEMENT_NOT_FOUND);
+            return work_refuse(write->work, COMMAND_BUTTON_NOT_FOUND);
         }
         add_interaction(write, INTERACTION_VIEW_ELEMENT, &element);
         return add_values(write, root, &element);

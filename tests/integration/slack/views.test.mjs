@@ -113,6 +113,7 @@ test('a trigger opens one modal, which only its person and its app can reach', a
 test('each response_action works, and values stay out of the direct channel', async () => {
   const { trigger, id } = await open(modal('One', { private_metadata: 'm' }));
   for (const name of ['', 'x'.repeat(11)]) assert.equal(await outcome('ann', 'UseView', { viewId: id, operation: 'SUBMIT', values: named(name) }), INVALID);
+  assert.match(await outcome('ann', 'UseView', { viewId: id, blockId: 'name', actionId: 'a' }), /^NOT_FOUND /);
   const first = await submit(id);
   assert.deepEqual([first.payload.view.private_metadata, first.payload.view.state.values.name.a.value, first.payload.response_urls], ['m', 'Ada', []]);
   assert.doesNotMatch(JSON.stringify(await lastOf(trigger.channelId)), /Ada/);
