@@ -5,6 +5,7 @@
 #include "blocks/layout.h"
 #include "chat/apps/extras.h"
 #include "dispatch/fields.h"
+#include "dispatch/handler.h"
 #include "dispatch/sends.h"
 
 #include <assert.h>

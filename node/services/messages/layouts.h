@@ -2,7 +2,9 @@
 #ifndef RAFTOGRAM_SERVICES_LAYOUTS_H
 #define RAFTOGRAM_SERVICES_LAYOUTS_H
 
-#include "dispatch/handler.h"
+#include "dispatch/dispatch.h"
+
+struct work;
 
 /* For any request with messages. False: `status` says why not. */
 bool layouts_derive(const struct dispatch *dispatch, ProtobufCMessage *request,

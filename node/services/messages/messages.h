@@ -3,6 +3,7 @@
 #define RAFTOGRAM_SERVICES_MESSAGES_H
 
 #include "dispatch/dispatch.h"
+#include "services/messages/layouts.h"
 
 extern const struct service messages_service;
 

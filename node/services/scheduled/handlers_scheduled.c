@@ -5,7 +5,6 @@
 #include "dispatch/access/sender_claims.h"
 #include "dispatch/handler.h"
 #include "services/accounts/accounts.h"
-#include "services/messages/layouts.h"
 #include "services/messages/messages.h"
 #include "services/scheduled/rows.h"
 #include "services/scheduled/scheduled.h"

@@ -70,7 +70,9 @@ static bool generate_interaction(struct model *model, struct team_draft *draft)
     char id[PRIVATE_ID_BYTES + 1];
     (void)snprintf(id, sizeof(id), "pvaa%030zu", model->interaction_count);
     buf_printf(&draft->payload, "%zu", model->interaction_count++);
+    const bool is_element = is_press && model->interaction_count % 3 == 0;
     const struct interaction interaction = {
+        .type = is_element ? INTERACTION_ELEMENT : INTERACTION_PLAIN,
         .user_id = team_person_id(draft->person),
         .channel_id = team_channel_id(channel),
         .reach = reach_of(channel),
@@ -80,8 +82,8 @@ static bool generate_interaction(struct model *model, struct team_draft *draft)
         .client_message_id = buf_bytes(&draft->payload),
         .new_id = bytes_of_text(id),
     };
-    interaction_encode(&interaction, &draft->value);
-    draft->command = (struct command){.kind = COMMAND_INTERACTION,
+    (is_element ? app_event_encode : interaction_encode)(&interaction, &draft->value);
+    draft->command = (struct command){.kind = is_element ? COMMAND_APP_EVENT : COMMAND_INTERACTION,
                                       .value = buf_bytes(&draft->value),
                                       .guard = draft->command.guard};
     return true;
@@ -166,6 +168,7 @@ struct reading {
     int bot;
     int person;
     char button; /* the value of its button after the latest edit; 0: none */
+    bool has_layout;
     bool has_interaction;
     char pressed; /* the value of its interaction */
 };
@@ -184,6 +187,7 @@ static void read_message(void *context, const struct message *message)
                message->is_deleted) {
         return;
     }
+    reading->has_layout = extras.layout != NULL;
     reading->button = *(extras.button_count > 0 ? extras.buttons[0].value : "");
 }
 
@@ -198,16 +202,21 @@ static struct reading read_from(const struct team_entry *entry, const struct cha
 static void follow_interaction(struct model *model, const struct team_entry *entry)
 {
     struct interaction interaction;
-    CHECK(interaction_decode(entry->command.value, &interaction) == 0);
+    CHECK(interaction_of_command(&entry->command, &interaction) == 0);
+    const bool is_element = interaction.type == INTERACTION_ELEMENT;
+    if (interaction.type != INTERACTION_PLAIN && !is_element) {
+        return;
+    }
     const int person = team_find_person(interaction.user_id);
     const int channel = team_find_channel(interaction.channel_id);
     struct reading origin = {.bot = holder_of(model, interaction.command)};
     if (interaction.sequence != 0) {
         origin = read_from(entry, &entry->after->channels[channel], interaction.sequence);
     }
+    const bool is_offered = is_element ? origin.has_layout : origin.button != 0;
     const enum command_outcome outcome = entry->result.outcome;
     if ((outcome == COMMAND_COMMAND_NOT_FOUND && origin.bot != TEAM_NONE) ||
-        (outcome == COMMAND_BUTTON_NOT_FOUND && origin.button != 0)) {
+        (outcome == COMMAND_BUTTON_NOT_FOUND && is_offered)) {
         team_expect(entry, COMMAND_OK);
     }
     if (outcome != COMMAND_OK) {
@@ -236,8 +245,9 @@ static void follow_interaction(struct model *model, const struct team_entry *ent
     CHECK(chat_find_kept_channel(entry->reference,
                                  conversation_mark_id(bytes_of_text(direct->id), &id), &info) == 0);
     const struct reading sent = read_from(entry, &info, *stored);
-    if (sent.person != person || !sent.has_interaction || sent.pressed != origin.button ||
-        (interaction.sequence != 0 && origin.button == 0)) {
+    if (sent.person != person || !sent.has_interaction ||
+        (!is_element && sent.pressed != origin.button) ||
+        (interaction.sequence != 0 && !is_offered)) {
         sim_violation(entry->sim, "entry %llu has stored the wrong interaction",
                       (unsigned long long)entry->index);
     }
@@ -271,7 +281,8 @@ static void follow(void *context, const struct team_entry *entry)
     const int bot = team_find_bot(entry->command.author_id);
     if (entry->command.kind == COMMAND_APPS) {
         follow_change(context, entry);
-    } else if (entry->command.kind == COMMAND_INTERACTION) {
+    } else if (entry->command.kind == COMMAND_INTERACTION ||
+               entry->command.kind == COMMAND_APP_EVENT) {
         follow_interaction(context, entry);
     } else if (entry->command.kind == COMMAND_SEND_MESSAGE && bot != TEAM_NONE) {
         follow_message(context, entry, bot);
