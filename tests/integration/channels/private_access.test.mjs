@@ -409,7 +409,7 @@ async function closeSockets() {
 
 describe('a private channel', () => {
   before(async () => {
-    const extra = 'limits: {per_client: {connections: 1000}}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}\nmcp: {enabled: true}\nslack: {enabled: true}';
+    const extra = 'limits: {per_client: {connections: 1000, calls: 1000}}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}\nmcp: {enabled: true}\nslack: {enabled: true}';
     team = await (await Conversations.create({ extra })).start();
     leader = team.cluster.knownLeader;
     [follower] = team.cluster.followersOf(leader);
@@ -612,7 +612,7 @@ describe('a channel that somebody has used', () => {
   const untilLists = (headers, check) => until('the lists', async () => check(await listsOf(headers)) ?? true);
 
   before(async () => {
-    const extra = 'limits: {per_client: {connections: 1000}}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}\nmcp: {enabled: true}\nslack: {enabled: true}';
+    const extra = 'limits: {per_client: {connections: 1000, calls: 1000}}\nsearch: {enabled: true}\nfiles: {quota: 1MiB}\nmcp: {enabled: true}\nslack: {enabled: true}';
     team = await (await Team.create({ irc: true, auth: ROLES, extra })).start();
     leader = team.cluster.knownLeader;
     [follower] = team.cluster.followersOf(leader);
