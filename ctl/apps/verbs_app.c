@@ -291,12 +291,35 @@ static int run_add(struct cluster *cluster, const struct arguments *arguments)
     return code;
 }
 
+static int run_bind(struct cluster *cluster, const struct arguments *arguments)
+{
+    Raftogram__V1__BindChannelNameRequest request = RAFTOGRAM__V1__BIND_CHANNEL_NAME_REQUEST__INIT;
+    request.bot_id = arguments->operands[1];
+    request.name = arguments->operands[2] + (arguments->operands[2][0] == '#');
+    request.channel_id = arguments->operand_count > 3 ? arguments->operands[3] : request.channel_id;
+    const struct cluster_call call = {.kind = CALL_ONCE,
+                                      .path = "/raftogram.v1.Apps/BindChannelName",
+                                      .request = &request.base,
+                                      .response =
+                                          &raftogram__v1__bind_channel_name_response__descriptor};
+    ProtobufCMessage *response;
+    const int code = cluster_call(cluster, &call, &response);
+    if (code == 0 && arguments->is_json) {
+        output_json(response, NULL);
+    }
+    if (code == 0) {
+        protobuf_c_message_free_unpacked(response, NULL);
+    }
+    return code;
+}
+
 static const struct action actions[] = {
     {"add", "BOT [COMMAND]...", 0, 1 + COMMANDS_MAX,
      OPTION(MANIFEST) | OPTION(NAME) | OPTION(ROLES) | OPTION(TTL), run_add},
     {"set", "BOT [COMMAND]...", 0, 1 + COMMANDS_MAX, OPTION(MANIFEST), run_set},
     {"list", "", 0, 0, 0, run_list},
     {"token", "BOT", 1, 1, OPTION(TTL), run_token},
+    {"bind", "BOT NAME [CHANNEL]", 2, 3, 0, run_bind},
 };
 
 static int run_app(struct cluster *cluster, const struct arguments *arguments)
@@ -304,9 +327,9 @@ static int run_app(struct cluster *cluster, const struct arguments *arguments)
     const struct action *action =
         action_find(actions, sizeof(actions) / sizeof(actions[0]), arguments);
     if (action == NULL) {
-        complain(
-            "app is followed by add, set, list or token, not by \"%s\"; see raftogramctl app -h",
-            arguments->operands[0]);
+        complain("app is followed by add, set, list, token or bind, not by \"%s\"; see "
+                 "raftogramctl app -h",
+                 arguments->operands[0]);
         return EXIT_USAGE;
     }
     return action_run(action, cluster, arguments);
@@ -314,7 +337,7 @@ static int run_app(struct cluster *cluster, const struct arguments *arguments)
 
 const struct verb verb_app = {
     .name = "app",
-    .synopsis = "add|set|list|token [BOT] [COMMAND]...",
+    .synopsis = "add|set|list|token|bind [BOT] [COMMAND]...",
     .summary = "Manages apps and their slash commands",
     .help =
         "  add BOT [COMMAND]...  creates a bot, makes it an app, and prints its token\n"
@@ -326,6 +349,7 @@ const struct verb verb_app = {
         "    -manifest FILE        also replaces its shortcuts, Home and assistant\n"
         "  list                  shows all enabled apps and their commands\n"
         "  token BOT [-ttl D]    prints another token, as add does\n"
+        "  bind BOT NAME [ID]    sets the channel that #NAME means for the bot, or resets it\n"
         "\n"
         "A COMMAND is NAME[:HINT[:DESCRIPTION]]. A bot has at most 50. The token is printed as\n"
         "SLACK_API_URL, SLACK_BOT_TOKEN and SLACK_APP_TOKEN. Changes need the permission users,\n"
@@ -339,6 +363,6 @@ const struct verb verb_app = {
     .operands_min = 1,
     .operands_max = ARGUMENTS_OPERANDS_MAX,
     .options = OPTION(MANIFEST) | OPTION(NAME) | OPTION(ROLES) | OPTION(TTL),
-    .first_operand = "add|set|list|token",
+    .first_operand = "add|set|list|token|bind",
     .run = run_app,
 };

@@ -383,8 +383,8 @@ async function differences(node, headers, table, real, never) {
     const [request] = [row].flat();
     const seen = [];
     for (const ids of [real, never]) seen.push(blank(JSON.stringify(await observe(protocol, node, headers, method, request(ids))), ids));
-    // GetUsers ignores messages that cannot be read.
-    const isSame = seen[0] === seen[1] && (method === 'GetUsers' || JSON.parse(seen[1]).outcome !== OK);
+    // GetUsers ignores messages that cannot be read, and FindChannelName leaves out a channel as a list does.
+    const isSame = seen[0] === seen[1] && (['GetUsers', 'FindChannelName'].includes(method) || JSON.parse(seen[1]).outcome !== OK);
     return isSame ? [] : [`${method} ${JSON.stringify(request(never))} over ${protocol}: ${seen.join(', not ')}`];
   }))).flat();
 }

@@ -1,8 +1,12 @@
 // How Slack's API addresses channels and messages: names, timestamps and the ranges of history.
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { Team, bearer } from '../lib/accounts.mjs';
+import { runDaemon } from '../lib/cluster.mjs';
 import { base64 } from '../lib/conversations.mjs';
+import { ctl } from '../lib/ctl.mjs';
+import { saveSecret } from '../lib/logins.mjs';
 import { callSlack, slackId } from '../lib/slack.mjs';
 
 const MISSING = 'channel_not_found';
@@ -30,6 +34,8 @@ after(() => team?.destroy());
 
 const call = (who, method, request) => team.call(users[who], method, request);
 const slack = (method, args, as = 'app') => callSlack(team.cluster.nodes[0], tokens[as], method, args);
+const run = (caller, ...args) => ctl([...args, '-addr', team.cluster.nodes[0].grpc,
+  '-token-file', saveSecret(team.cluster.dir, 'token', caller.authorization.replace('Bearer ', ''))]);
 const idOf = (channelId) => slackId(channelId.startsWith('pv') ? 'G' : 'C', channelId);
 const open = async (who, channelId, name) => (await call(who, 'CreateChannel', { channelId, name })).channelId;
 const closed = async (who, name, memberIds = ['app']) => (await call(who, 'CreatePrivateChannel', { name, memberIds })).channel.channelId;
@@ -103,9 +109,9 @@ test('only an admin moves a name that is in use', async () => {
   for (const [who, more] of [['app', {}], ['app', { channelId: '' }], ['ann', {}], ['ann', { botId: 'app' }]]) {
     await assert.rejects(call(who, 'BindChannelName', { ...binding, ...more }), /PERMISSION_DENIED/);
   }
-  await call('boss', 'BindChannelName', { ...binding, botId: 'app' });
+  await run(users.boss, 'app', 'bind', 'app', '#alerts', first);
   await assertMeans('#alerts', first);
-  await call('boss', 'BindChannelName', { name: 'alerts', botId: 'app' });
+  await run(users.boss, 'app', 'bind', 'app', 'alerts');
   await assertMeans('#alerts', MISSING);
 });
 
@@ -191,4 +197,19 @@ test('history has neither interactions nor private answers', async () => {
   for (const channel of ['a', channelId]) assert.ok((await slack('chat.postEphemeral', { channel, user: 'cy', text: 'psst' })).ok);
   assert.equal(await pagesOf('history', { channel: channelId, limit: 1 }), 'hello');
   assert.equal(await pagesOf('replies', { channel: channelId, ts: '0.000001' }), 'hello');
+});
+
+test('a name and a ts outlast a restore', async (t) => {
+  await closed('boss', 'saved');
+  const ts = await post('#saved', 'kept');
+  await closed('boss', 'saved');
+  const file = join(team.cluster.dir, 'backup');
+  await run(team.operator, 'backup', 'save', file);
+  await ctl(['backup', 'verify', file]);
+  const restored = await Team.create({ size: 1, extra: 'slack: {enabled: true}' });
+  t.after(() => restored.destroy());
+  const [node] = restored.cluster.nodes;
+  assert.equal((await runDaemon(['-config', node.configPath, '-restore', file, '-keep-credentials'])).code, 0);
+  await restored.cluster.ready(restored.cluster.startNode(0));
+  assert.equal((await callSlack(node, tokens.app, 'conversations.history', { channel: '#saved' })).messages[0].ts, ts);
 });
