@@ -6,7 +6,7 @@
 #include "dispatch/handler.h"
 #include "dispatch/subscriptions/channel_rows.h"
 #include "raftogram/v1/apps.pb-c.h"
-#include "services/channel_names/resolve.h"
+#include "services/channel_names/channel_names.h"
 
 #include <string.h>
 

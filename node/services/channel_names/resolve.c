@@ -1,5 +1,5 @@
 /* A name means its bound channel, or else the one with that id, or else the only approved one. */
-#include "services/channel_names/resolve.h"
+#include "services/channel_names/channel_names.h"
 
 #include "base/errors.h"
 #include "chat/channel_names/name_queries.h"

@@ -5,7 +5,6 @@
 #include "raftogram/v1/apps.pb-c.h"
 #include "services/accounts/accounts.h"
 #include "services/channel_names/channel_names.h"
-#include "services/channel_names/resolve.h"
 
 extern const struct method_row find_name_methods[];
 

@@ -8,7 +8,7 @@
 #include "chat/messages/records.h"
 #include "dispatch/subscriptions/channel_rows.h"
 #include "services/assistants/assistants.h"
-#include "services/channel_names/resolve.h"
+#include "services/channel_names/channel_names.h"
 #include "services/slack/relay_internal.h"
 
 #include <stdlib.h>
