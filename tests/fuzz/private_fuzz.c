@@ -4,6 +4,7 @@
  * An entry takes 4 bytes, which choose from small sets so that entries meet. */
 #include "base/check.h"
 #include "base/errors.h"
+#include "chat/accounts/account_command.h"
 #include "chat/attention/join_change.h"
 #include "chat/attention/upkeep.h"
 #include "chat/channel_names/names.h"
