@@ -14,7 +14,9 @@
 #define VIEW_ANSWER_CHANNELS_MAX 4
 #define VIEW_SWEEP_PAIRS_MAX 4
 #define VIEW_TRIGGER_MS UINT64_C(30000)
+#ifndef VIEW_LIFETIME_MS
 #define VIEW_LIFETIME_MS (UINT64_C(55) * 60 * 1000) /* leaves the job time within the hour */
+#endif
 #define VIEW_HOME_ID UINT64_C(0)
 
 /* The subject keys of an app and a person. */

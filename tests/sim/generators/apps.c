@@ -208,6 +208,13 @@ static void follow_interaction(struct model *model, const struct team_entry *ent
         return;
     }
     const int person = team_find_person(interaction.user_id);
+    if (interaction.type == INTERACTION_HOME_OPENED) { /* of views.c */
+        if (entry->result.created) {
+            memcpy(model->directs[person][team_find_bot(interaction.bot_id)].id,
+                   interaction.new_id.data, PRIVATE_ID_BYTES);
+        }
+        return;
+    }
     const int channel = team_find_channel(interaction.channel_id);
     struct reading origin = {.bot = holder_of(model, interaction.command)};
     if (interaction.sequence != 0) {

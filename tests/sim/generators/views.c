@@ -1,17 +1,18 @@
 /* Opens, updates, submits and closes modals, and publishes and opens Homes. A view must have its
  * latest accepted update, a closed one must stay closed, and none may outlast its person. */
 #include "chat/app_features/features.h"
-#include "chat/apps/app.h"
 #include "chat/apps/interaction.h"
 #include "chat/records/record_queries.h"
 #include "chat/views/view.h"
 #include "generators/generator.h"
 
+#include <stdio.h>
+
 #define IDS 3 /* the Home, and two modals */
 
 struct model {
     struct pair {
-        bool has_direct;      /* apps.c expects to open it */
+        bool has_direct;      /* apps.c does not expect a view to open it */
         uint64_t hashes[IDS]; /* 0: there is no such view */
         uint64_t opened_ms[IDS];
     } pairs[TEAM_PEOPLE][TEAM_BOTS];
@@ -21,12 +22,13 @@ struct model {
 
 static void encode_event(const struct view *view, enum interaction_type type, struct buf *out)
 {
-    app_event_encode(
-        &(struct interaction){.type = type,
-                              .bot_id = view->bot_id,
-                              .user_id = view->user_id,
-                              .new_id = bytes_of_text("pvbb000000000000000000000000000000")},
-        out);
+    char id[PRIVATE_ID_BYTES + 1];
+    (void)snprintf(id, sizeof(id), "pvab%030llu", (unsigned long long)view->hash);
+    app_event_encode(&(struct interaction){.type = type,
+                                           .bot_id = view->bot_id,
+                                           .user_id = view->user_id,
+                                           .new_id = bytes_of_text(id)},
+                     out);
 }
 
 static bool complete(struct team_draft *draft, enum command_kind kind, struct bytes sender)
@@ -49,12 +51,12 @@ static bool generate(void *context, struct team_draft *draft)
     const struct view view = {team_bot_id(bot), team_person_id(draft->person),
                               .hash = ++model->hash_count, .content = {"{}", 2},
                               .external_id = {"e", sim_one_in(draft->sim, 2)}};
-    if (sim_one_in(draft->sim, 6)) {
+    if (sim_one_in(draft->sim, 5)) {
         features_change_encode(&(struct features_change){view.bot_id, .features.has_home = 1},
                                &draft->value);
         return complete(draft, COMMAND_APP_FEATURES, view.bot_id);
     }
-    if (pair->has_direct && sim_one_in(draft->sim, 3)) {
+    if (sim_one_in(draft->sim, 3)) {
         encode_event(&view, INTERACTION_HOME_OPENED, &draft->value);
         return complete(draft, COMMAND_APP_EVENT, view.user_id);
     }
@@ -108,7 +110,6 @@ static void follow(void *context, const struct team_entry *entry)
     const struct command *command = &entry->command;
     struct view_change change;
     struct interaction interaction;
-    struct buf bot_id = {0};
     if ((uint64_t)command->timestamp_ms > model->now_ms) {
         model->now_ms = (uint64_t)command->timestamp_ms;
     }
@@ -118,13 +119,12 @@ static void follow(void *context, const struct team_entry *entry)
     if (command->kind == COMMAND_VIEW && view_change_decode(command->value, &change) == 0 &&
         change.operation != VIEW_SWEEP) {
         follow_change(model, entry, &change);
-    } else if (command->kind == COMMAND_INTERACTION &&
-               interaction_decode(command->value, &interaction) == 0 &&
-               chat_find_command(entry->reference, interaction.command, &bot_id) == 0) {
-        model->pairs[team_find_person(interaction.user_id)][team_find_bot(buf_bytes(&bot_id))]
+    } else if (command->kind == COMMAND_APP_EVENT &&
+               app_event_decode(command->value, &interaction) == 0 &&
+               interaction.type == INTERACTION_HOME_OPENED) {
+        model->pairs[team_find_person(interaction.user_id)][team_find_bot(interaction.bot_id)]
             .has_direct = true;
     }
-    buf_finish(&bot_id);
 }
 
 static void compare(const void *context, const struct team_replica *replica)
