@@ -42,12 +42,18 @@ void slack_note_member(struct record_access *records, uint64_t life, struct byte
                        struct bytes user_id, bool has_joined)
 {
     const struct applier *applier = &records->chat->applier;
-    if (applier->working.command_format < SLACK_MEMBERS_FORMAT || user_id.size == 0 ||
-        applier->command->kind == COMMAND_IMPORT_CHANNEL) {
+    if (applier->working.command_format < SLACK_MEMBERS_FORMAT || user_id.size == 0) {
         return;
     }
     const struct slack_change_number taken = {take_number(records)};
     if (taken.number == 0) {
+        return;
+    }
+    const struct reader_key bot = reader_key_of(user_id);
+    if (records_get(records, RECORD_KEY(slack_lease_record, &bot)).size > 0) {
+        RECORDS_PUT(records, has_joined ? &taken : NULL, slack_bot_join_record, life, &bot);
+    }
+    if (applier->command->kind == COMMAND_IMPORT_CHANNEL) {
         return;
     }
     const struct bytes inviter = has_joined ? find_inviter(records, applier->command) : user_id;
@@ -60,8 +66,4 @@ void slack_note_member(struct record_access *records, uint64_t life, struct byte
         .has_joined = has_joined,
     };
     RECORDS_PUT(records, &change, slack_member_change_record, taken.number);
-    const struct reader_key bot = reader_key_of(user_id);
-    if (records_get(records, RECORD_KEY(slack_lease_record, &bot)).size > 0) {
-        RECORDS_PUT(records, has_joined ? &taken : NULL, slack_bot_join_record, life, &bot);
-    }
 }

@@ -87,6 +87,16 @@ test("a private channel's changes are for its members, and a direct one has none
   await expect(outside, '-outside C', '+outside G by bob');
 });
 
+test('an app that an import adds learns nothing of the time before', async (t) => {
+  await (await connect(t, 'imported')).close();
+  const source = { sourceKey: 'k', channelId: 'history', memberIds: ['ann', 'bob'] };
+  await call('root', 'ImportChannel', source);
+  await call('bob', 'RemoveChannelMember', { channelId: 'history' });
+  await call('root', 'ImportChannel', { ...source, memberIds: ['imported'] });
+  await call('ann', 'RemoveChannelMember', { channelId: 'history' });
+  await expect(await connect(t, 'imported'), '-ann C');
+});
+
 test('changes wait for an absent app, also over a restart, and keep their event_id', async (t) => {
   const first = await connect(t, 'absent', { acks: never });
   await call('absent', 'JoinChannel', { channelId: 'a' });
