@@ -18,6 +18,7 @@ int names_begin_offsets(struct chat *chat)
     struct ts_offsets offsets = {apply_index(chat)};
     (void)RECORDS_FIND(&records, &offsets, ts_offsets_record);
     RECORDS_PUT(&records, &offsets, ts_offsets_record);
+    RECORDS_PUT(&records, &offsets, ts_offsets_copy_record);
     return records_finish(&records);
 }
 
@@ -41,7 +42,7 @@ static struct name_approval open_approval(struct record_access *records, uint64_
 
 int names_approve(struct chat *chat, uint64_t life, struct bytes stored_id, struct bytes name)
 {
-    if (!has_names(chat) || name.size == 0) {
+    if (!has_names(chat)) {
         return 0;
     }
     struct record_access records = {.chat = chat};
@@ -73,6 +74,13 @@ static void put_bot(struct record_access *records, uint64_t life, struct name_ap
     RECORDS_PUT(records, &approval, name_approval_record, life);
 }
 
+void names_put_binding(struct record_access *records, const struct name_binding *binding,
+                       const uint8_t bot[ACCOUNT_KEY_BYTES], struct bytes digest)
+{
+    RECORDS_PUT(records, binding, name_binding_record, bot, digest);
+    RECORDS_PUT(records, binding, name_binding_copy_record, bot, digest);
+}
+
 void names_note_member(struct record_access *records, const struct overlay_channel *channel,
                        struct bytes user_id, bool is_added)
 {
@@ -96,7 +104,7 @@ void names_note_member(struct record_access *records, const struct overlay_chann
     if (RECORDS_FIND(records, &binding, name_binding_record, bot, approval.digest) &&
         binding.life == life) {
         binding.is_released = !is_added;
-        RECORDS_PUT(records, &binding, name_binding_record, bot, approval.digest);
+        names_put_binding(records, &binding, bot, approval.digest);
     }
 }
 

@@ -1,4 +1,5 @@
 /* The command that binds a name to a channel, for one bot. */
+#include "chat/channel_names/apply_names.h"
 #include "chat/channel_names/names.h"
 #include "chat/channels/apply_access.h"
 #include "chat/command_type.h"
@@ -42,6 +43,7 @@ static enum command_outcome put_binding(struct record_access *records,
         .stored_id = channel_id(access->channel),
         .life = life,
         .index = apply_index(records->chat),
+        .spelling = name_spelling_of(change->name),
         .is_own =
             change->is_admin == 0 && bytes_equal(records_get_conversation(records, life).owner,
                                                  (struct bytes){bot, ACCOUNT_KEY_BYTES}),
@@ -59,7 +61,7 @@ static enum command_outcome put_binding(struct record_access *records,
             return COMMAND_FORBIDDEN;
         }
     }
-    RECORDS_PUT(records, &binding, name_binding_record, bot, digest);
+    names_put_binding(records, &binding, bot, digest);
     return COMMAND_OK;
 }
 
@@ -75,7 +77,7 @@ static enum command_outcome decide(struct record_access *records, const struct n
     const struct bytes digest = name_digest_bytes(&memory);
     account_subject_key(change->bot_id, bot);
     if (change->channel_id.size == 0) {
-        records_put(records, RECORD_KEY(name_binding_record, bot, digest), (struct bytes){0});
+        names_put_binding(records, NULL, bot, digest);
         return change->is_admin != 0 ? COMMAND_OK : COMMAND_FORBIDDEN;
     }
     struct channel_access access;
@@ -100,7 +102,7 @@ static int apply(struct chat *chat, const struct command *command, struct comman
 
 static struct command_footprint footprint(const struct command *command)
 {
-    return command_footprint_of(FOOTPRINT_GROWS, 1);
+    return command_footprint_of(FOOTPRINT_GROWS, 2);
 }
 
 static void describe(const struct command *command, struct buf *out)

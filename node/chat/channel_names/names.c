@@ -22,6 +22,13 @@ struct name_digest name_digest_of(struct bytes name)
     return digest;
 }
 
+uint64_t name_spelling_of(struct bytes name)
+{
+    uint8_t hash[SHA256_DIGEST_LENGTH];
+    sha256(name, hash);
+    return load_u64(hash);
+}
+
 bool name_approval_covers(const struct name_approval *approval,
                           const uint8_t bot[ACCOUNT_KEY_BYTES])
 {

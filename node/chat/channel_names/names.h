@@ -18,6 +18,8 @@ struct name_digest {
 
 /* Names are equal if they differ only in the case of ASCII letters, or in " " for "-". */
 struct name_digest name_digest_of(struct bytes name);
+/* A hash that tells equal names apart, as ids do. */
+uint64_t name_spelling_of(struct bytes name);
 
 static inline struct bytes name_digest_bytes(const struct name_digest *digest)
 {
@@ -45,8 +47,11 @@ struct name_binding {
     uint64_t index;
     uint64_t is_own;      /* the bot has made it, for a channel that it owns */
     uint64_t is_released; /* an admin has removed the bot from the channel */
+    uint64_t spelling;
 };
 RECORD_TYPE(name_binding_record, struct name_binding, const uint8_t bot[ACCOUNT_KEY_BYTES],
+            struct bytes digest);
+RECORD_TYPE(name_binding_copy_record, struct name_binding, const uint8_t bot[ACCOUNT_KEY_BYTES],
             struct bytes digest);
 
 /* True if an admin has since renamed the bound channel, whose approval this is, or removed the bot.
@@ -59,6 +64,7 @@ struct ts_offsets {
     uint64_t first_life;
 };
 RECORD_TYPE(ts_offsets_record, struct ts_offsets, void);
+RECORD_TYPE(ts_offsets_copy_record, struct ts_offsets, void);
 
 /* The value of a COMMAND_CHANNEL_NAME. */
 struct name_change {

@@ -304,7 +304,7 @@ int apply_update_channel(struct chat *chat, const struct command *command,
         }
         channel->pins--;
     }
-    if (rc == 0) {
+    if (rc == 0 && command->name.size > 0) {
         rc = approve_name(chat, apply_life_of(channel), command, channel_id(channel), channel);
     }
     struct buf *conversation = &chat->applier.result;

@@ -72,10 +72,10 @@ bool claims_cover_managing(const struct command *command)
 bool claims_cover_naming(const struct command *command)
 {
     switch (command->kind) {
-    case COMMAND_CREATE_CHANNEL:
     case COMMAND_UPDATE_CHANNEL:
     case COMMAND_CREATE_PRIVATE:
         return command->name.size > 0;
+    case COMMAND_CREATE_CHANNEL:
     case COMMAND_ADD_MEMBERS:
     case COMMAND_REMOVE_MEMBER:
     case COMMAND_CHANGE_JOINS:

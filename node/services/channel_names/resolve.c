@@ -17,10 +17,13 @@ struct search {
     const struct channel_lister *lister;
     struct bytes digest;
     struct name_binding binding; /* zeroed: there is none */
+    struct channel_info id;      /* has the name as its id, or had it; maybe in the trash */
+    uint64_t id_life;            /* 0: there is none */
     struct buf memory;           /* of the latest approval */
     int rc;
     /* The channels with this approved name, apart from the bound one. */
     size_t listed_count;
+    bool has_namesake;     /* one of them is not `id` */
     size_t count;          /* those that still have it, and are approved for this bot */
     uint64_t usable_index; /* the first approval among those that the bot can use */
     struct resolved_name approved;
@@ -98,6 +101,7 @@ static void find_approved(struct search *search)
     while (is_found(search, chat_next_record(search->chat, &prefix, &key, NULL)) &&
            record_key_parse(&approved_name_record, record_key_bytes(&key), &parts) &&
            ++search->listed_count <= NAME_CHANNELS_MAX) {
+        search->has_namesake |= parts.life != search->id_life;
         consider(search, parts.life);
     }
     if (search->count > 1 || search->listed_count > NAME_CHANNELS_MAX) {
@@ -105,45 +109,78 @@ static void find_approved(struct search *search)
     }
 }
 
-/* Any member can create an id. So one without an approval does not take a name that had a meaning.
- */
-static bool find_id(struct search *search, struct bytes id, struct channel_info *out)
+static bool is_id_approved(struct search *search)
 {
-    if (id.size > COMMAND_ID_BYTES_MAX ||
-        !is_found(search, chat_find_recorded_channel(search->chat, id, out))) {
+    const struct name_approval approval = read_approval(search, search->id_life);
+    return !search->id.is_trashed && name_approval_covers(&approval, search->lister->reader);
+}
+
+/* Any member can create an id. So one without an approval does not take a name that had a meaning.
+ * One that has the name keeps it in the trash, from which it may return. */
+static struct resolved_name resolve_anew(struct search *search, struct bytes name)
+{
+    const bool was_bound = search->binding.life != 0;
+    find_approved(search);
+    const bool is_first = !was_bound && search->id_life <= search->usable_index;
+    const bool is_id = search->id_life != 0 && (is_first || is_id_approved(search));
+    struct resolved_name found = is_id ? resolved_of(&search->id) : search->approved;
+    const bool is_plain_id =
+        !was_bound && !search->has_namesake && bytes_equal(bytes_of_text(found.stored_id), name);
+    found.is_reserved = was_bound || search->usable_index != UINT64_MAX ||
+                        (found.life != 0 && is_usable(search, found.stored_id));
+    found.needs_binding =
+        chat_has_names(search->chat) && !is_plain_id && !(is_id && search->id.is_trashed);
+    return found;
+}
+
+/* A binding of "#Ops" also holds for "#ops", unless that is the id of a channel in its own right.
+ */
+static bool is_separate_id(struct search *search, struct bytes name)
+{
+    if (search->id_life == 0 || search->binding.spelling == name_spelling_of(name)) {
         return false;
     }
-    const uint64_t life = channel_info_life(out);
-    if (search->binding.life == 0 && life <= search->usable_index) {
-        return !out->is_trashed;
+    if (search->id_life > search->binding.index) {
+        return is_id_approved(search);
     }
-    const struct name_approval approval = read_approval(search, life);
-    return life != search->binding.life && !out->is_trashed &&
-           name_approval_covers(&approval, search->lister->reader);
+    struct search unbound = *search;
+    unbound.binding = (struct name_binding){0};
+    unbound.memory = (struct buf){0};
+    const bool is_id = resolve_anew(&unbound, name).life == search->id_life;
+    buf_finish(&unbound.memory);
+    return is_found(search, unbound.rc) && is_id;
+}
+
+static struct resolved_name resolve_bound(struct search *search, struct bytes name)
+{
+    const struct name_binding *binding = &search->binding;
+    struct channel_info channel;
+    if (binding->life == search->id_life || is_separate_id(search, name)) {
+        return resolved_of(&search->id);
+    }
+    if (!find_live(search, binding->stored_id, binding->life, &channel)) {
+        return resolve_anew(search, name);
+    }
+    const struct name_approval approval = read_approval(search, binding->life);
+    if (!name_binding_is_released(binding, search->digest, &approval)) {
+        return resolved_of(&channel);
+    }
+    const struct resolved_name successor = resolve_anew(search, name);
+    return successor.life != 0 ? successor : resolved_of(&channel);
 }
 
 static struct resolved_name resolve(struct search *search, struct bytes name)
 {
-    const struct name_binding *binding = &search->binding;
-    struct resolved_name bound = {.is_reserved = true};
-    struct channel_info channel;
-    if (binding->life != 0 && find_live(search, binding->stored_id, binding->life, &channel)) {
-        const struct name_approval approval = read_approval(search, binding->life);
-        bound = resolved_of(&channel);
-        bound.is_reserved = true;
-        if (!name_binding_is_released(binding, search->digest, &approval)) {
-            return bound;
-        }
+    if (name.size <= COMMAND_ID_BYTES_MAX &&
+        is_found(search, chat_find_recorded_channel(search->chat, name, &search->id))) {
+        search->id_life = channel_info_life(&search->id);
     }
-    find_approved(search);
-    struct resolved_name found =
-        find_id(search, name, &channel) ? resolved_of(&channel) : search->approved;
-    const bool is_plain_id = bytes_equal(bytes_of_text(found.stored_id), name) &&
-                             search->listed_count == (size_t)(search->approved.life == found.life);
-    found.is_reserved = binding->life != 0 || search->usable_index != UINT64_MAX ||
-                        (found.life != 0 && is_usable(search, found.stored_id));
-    found.needs_binding = chat_has_names(search->chat) && (binding->life != 0 || !is_plain_id);
-    return found.life == 0 && binding->life != 0 ? bound : found;
+    if (search->binding.life == 0) {
+        return resolve_anew(search, name);
+    }
+    struct resolved_name found = resolve_bound(search, name);
+    found.is_reserved = true;
+    return found;
 }
 
 int names_resolve(struct chat *chat, const struct channel_lister *lister, struct bytes name,

@@ -77,6 +77,44 @@ test('an earlier id beats a name, and two names beat each other', async () => {
   await assertMeans('#twin', two);
 });
 
+test('an id keeps its channel when that is renamed, left or in the trash', async () => {
+  await open('ann', 'builds');
+  await assertMeans('#builds', 'builds', 'other');
+  await closed('boss', 'builds', ['app', 'other']);
+  await assertMeans('#builds', 'builds');
+  await call('boss', 'UpdateChannel', { channelId: 'builds', name: 'CI' });
+  await call('boss', 'RemoveChannelMember', { channelId: 'builds', userId: 'app' });
+  await assertMeans('#builds', 'builds');
+  for (const [method, expected] of [['TrashChannel', MISSING], ['RestoreChannel', 'builds']]) {
+    await call('boss', method, { channelId: 'builds' });
+    for (const bot of ['app', 'other']) await assertMeans('#builds', expected, bot);
+  }
+});
+
+test('a binding leaves an earlier id of another spelling alone', async () => {
+  for (const id of ['qa', 'QA']) await open('ann', id);
+  const named = await closed('boss', 'Qa');
+  await open('ann', 'qA');
+  await assertMeans('#Qa', named);
+  for (const id of ['qa', 'QA']) await assertMeans(`#${id}`, id);
+  await assertMeans('#qA', named);
+});
+
+test("an admin's id beats an earlier name", async () => {
+  await closed('boss', 'bare');
+  await assertMeans('#bare', await open('boss', 'bare'));
+});
+
+test('an id without a namesake can be created again, and its ts goes on', async () => {
+  const channelId = await open('ann', 'again', 'again');
+  await call('boss', 'AddChannelMembers', { channelId, userIds: ['other'] });
+  const oldest = await post('#again', 'a');
+  await call('boss', 'DeleteChannel', { channelId });
+  await open('ann', channelId);
+  assert.equal((await post('#again', 'b')).slice(-6) - oldest.slice(-6), 1);
+  assert.equal(await pagesOf('history', { channel: '#again', oldest }), 'b');
+});
+
 test('adding a bot approves only the present name, and only for that bot', async () => {
   const channelId = await closed('ann', 'mine', ['boss', 'app', 'other']);
   await assertMeans('#mine', MISSING);
@@ -197,6 +235,35 @@ test('history has neither interactions nor private answers', async () => {
   for (const channel of ['a', channelId]) assert.ok((await slack('chat.postEphemeral', { channel, user: 'cy', text: 'psst' })).ok);
   assert.equal(await pagesOf('history', { channel: channelId, limit: 1 }), 'hello');
   assert.equal(await pagesOf('replies', { channel: channelId, ts: '0.000001' }), 'hello');
+});
+
+test('an upgrade keeps ids, cursors and timestamps, and a repeated import approves its names', async (t) => {
+  const old = await Team.create({ size: 1, extra: 'slack: {enabled: true}' });
+  t.after(() => old.destroy());
+  const { cluster } = old;
+  cluster.limitFormat(cluster.nodes[0], 11);
+  await old.start();
+  const admin = (method, request) => old.call(old.root, method, request);
+  await admin('CreateBot', { userId: 'app', roles: ['member'] });
+  const { token } = await admin('CreateToken', { name: 'slack', userId: 'app' });
+  const source = { sourceKey: 'k', channelId: 'from-slack', name: 'from_slack' };
+  await admin('ImportChannel', source);
+  const api = (method, args) => callSlack(cluster.nodes[0], token, method, { channel: '#from-slack', ...args });
+  const all = [];
+  for (const text of 'abcd') all.push((await api('chat.postMessage', { text })).ts);
+  const read = (more) => api('conversations.history', { oldest: all[0], limit: 1, ...more });
+  const indexOf = async (more) => all.indexOf((await read(more)).messages[0].ts);
+  assert.deepEqual([await indexOf(), await indexOf({ inclusive: true })], [3, 0]);
+  const cursor = (await read()).response_metadata.next_cursor;
+
+  await cluster.stopNode(0);
+  cluster.limitFormat(cluster.nodes[0], 12);
+  await cluster.ready(cluster.startNode(0));
+  await cluster.leader();
+  await admin('BindChannelName', { name: 'raises-the-format', botId: 'app' });
+  assert.deepEqual([await indexOf(), await indexOf({ cursor })], [1, 2]);
+  await admin('ImportChannel', source);
+  assert.equal(await indexOf({ channel: '#from_slack' }), 1);
 });
 
 test('a name and a ts outlast a restore', async (t) => {

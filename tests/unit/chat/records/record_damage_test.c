@@ -330,6 +330,23 @@ static void test_a_derived_type_is_rebuilt_as_a_whole(void **state)
     store->ops->close(store);
 }
 
+static void test_a_lost_record_comes_back_from_its_copy(void **state)
+{
+    const struct record_type *const types[] = {&name_binding_record, &name_binding_copy_record,
+                                               &ts_offsets_record, &ts_offsets_copy_record};
+    static struct original original;
+    struct buf report = {0};
+    load(SAMPLES_FEW_REACTIONS, &original);
+    for (size_t i = 0; i < RECORD_COUNT(types); i++) {
+        struct snapshot after = salvage(&original, choose(&original, types[i]), &report);
+        assert_nothing_lost(&original.records, &after, types[i]);
+        snapshot_finish(&after);
+    }
+    snapshot_finish(&original.records);
+    buf_finish(&original.file);
+    buf_finish(&report);
+}
+
 /* Joins, inbox items and threads outlast the records that they are derived from. */
 static void test_lost_sources_come_back_from_their_indexes(void **state)
 {
@@ -527,6 +544,7 @@ int main(void)
         cmocka_unit_test(test_a_lost_account_takes_no_identity_that_may_have_been_replaced),
         cmocka_unit_test(test_a_lost_standing_fails_the_commands_in_flight),
         cmocka_unit_test(test_a_derived_type_is_rebuilt_as_a_whole),
+        cmocka_unit_test(test_a_lost_record_comes_back_from_its_copy),
         cmocka_unit_test(test_lost_sources_come_back_from_their_indexes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -423,7 +423,6 @@ static inline void samples_schedule(struct chat *chat, int64_t now_ms)
     buf_finish(&value);
 }
 
-/* An image with an alias, and a deleted name. */
 /* "shipper" creates a channel as an admin, binds its name, and acknowledges its own joining. */
 static inline void samples_name_channel(struct chat *chat, int64_t now_ms)
 {
@@ -451,6 +450,7 @@ static inline void samples_name_channel(struct chat *chat, int64_t now_ms)
     buf_finish(&values[1]);
 }
 
+/* An image with an alias, and a deleted name. */
 static inline void samples_add_emoji(struct chat *chat, int64_t now_ms)
 {
     const struct bytes actor = bytes_of_text("careful");
