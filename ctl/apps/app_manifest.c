@@ -81,7 +81,7 @@ static int submit(const struct app_manifest *manifest, struct cluster *cluster,
     }
     complain("nothing was changed: %s (%s)", refusal.message,
              refusal.reason[0] != '\0' ? refusal.reason : answer_code_name(refusal.code));
-    if (strcmp(refusal.reason, "COMMAND_TAKEN") == 0) {
+    if (manifest->app != NULL && strcmp(refusal.reason, "COMMAND_TAKEN") == 0) {
         complain("to update that app instead, use raftogramctl app set BOT -manifest FILE");
     }
     return EXIT_REFUSED;

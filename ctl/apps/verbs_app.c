@@ -104,7 +104,7 @@ static char *cut_at_colon(char *text)
 }
 
 /* The operands after the bot's id are NAME[:HINT[:DESCRIPTION]]. */
-static int set_commands(struct cluster *cluster, const struct arguments *arguments)
+static int set_commands(struct cluster *cluster, const struct arguments *arguments, bool is_trial)
 {
     Raftogram__V1__Command commands[COMMANDS_MAX];
     Raftogram__V1__Command *list[COMMANDS_MAX];
@@ -112,19 +112,36 @@ static int set_commands(struct cluster *cluster, const struct arguments *argumen
     request.bot_id = arguments->operands[1];
     request.commands = list;
     request.n_commands = arguments->operand_count - 2;
+    struct buf copies = {0};
     for (size_t i = 0; i < request.n_commands; i++) {
-        char *text = arguments->operands[2 + i];
+        buf_append(&copies, arguments->operands[2 + i], strlen(arguments->operands[2 + i]) + 1);
+    }
+    if (buf_failed(&copies)) {
+        buf_finish(&copies);
+        complain("out of memory");
+        return EXIT_REFUSED;
+    }
+    for (size_t i = 0, at = 0; i < request.n_commands; i++) {
+        char *text = (char *)copies.data + at;
+        at += strlen(text) + 1;
         list[i] = &commands[i];
         raftogram__v1__command__init(list[i]);
         list[i]->name = text + (text[0] == '/');
         list[i]->hint = cut_at_colon(text);
         list[i]->description = cut_at_colon(list[i]->hint);
     }
-    return call_for_bot(cluster, request.bot_id, MESSENGER_PATH("SetCommands"), &request.base,
-                        &raftogram__v1__set_commands_response__descriptor, NULL);
+    Raftogram__V1__SetAppFeaturesRequest none = RAFTOGRAM__V1__SET_APP_FEATURES_REQUEST__INIT;
+    const struct app_manifest trial = {.is_new = true, .commands = &request, .features = &none};
+    const int code =
+        is_trial
+            ? app_manifest_check(&trial, cluster)
+            : call_for_bot(cluster, request.bot_id, MESSENGER_PATH("SetCommands"), &request.base,
+                           &raftogram__v1__set_commands_response__descriptor, NULL);
+    buf_finish(&copies);
+    return code;
 }
 
-/* Reads and checks -manifest, if it is given. */
+/* Reads -manifest, if it is given, and checks what could fail halfway. */
 static int prepare(struct cluster *cluster, const struct arguments *arguments,
                    struct app_manifest *manifest)
 {
@@ -135,7 +152,7 @@ static int prepare(struct cluster *cluster, const struct arguments *arguments,
         return EXIT_USAGE;
     }
     if (arguments->manifest == NULL) {
-        return 0;
+        return manifest->is_new ? set_commands(cluster, arguments, true) : 0;
     }
     const int code = app_manifest_read(manifest, arguments->manifest, bot_id);
     return code == 0 ? app_manifest_check(manifest, cluster) : code;
@@ -150,7 +167,7 @@ static int set_up(struct cluster *cluster, const struct arguments *arguments,
                   const struct app_manifest *manifest)
 {
     return manifest->commands != NULL ? app_manifest_apply(manifest, cluster)
-                                      : set_commands(cluster, arguments);
+                                      : set_commands(cluster, arguments, false);
 }
 
 static void report(FILE *file, const struct arguments *arguments,

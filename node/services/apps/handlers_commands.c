@@ -3,6 +3,7 @@
 #include "base/unconst.h"
 #include "chat/apps/app.h"
 #include "chat/apps/reserved.h"
+#include "chat/records/record_queries.h"
 #include "services/accounts/accounts.h"
 #include "services/apps/apps.h"
 #include "services/apps/listing.h"
@@ -120,25 +121,46 @@ static bool set_prepare(struct work *work)
     return is_prepared;
 }
 
-/* An admin can try commands out before creating their bot. No list has those of a disabled app. */
-static bool refuse_taken_without_bot(struct work *work)
+static bool is_full(struct chat *chat)
 {
-    const Raftogram__V1__SetCommandsRequest *request = (const void *)work->call->request;
-    if (work->request.outcome != NODE_OK ||
-        work->request.result.outcome != COMMAND_USER_NOT_FOUND) {
-        return false;
+    const struct record_key prefix = RECORD_PREFIX(app_record);
+    struct record_key key = {0};
+    struct buf record = {0};
+    size_t count = 0;
+    while (count < APPS_MAX && chat_next_record(chat, &prefix, &key, &record) == 0) {
+        count++;
     }
+    buf_finish(&record);
+    return count == APPS_MAX;
+}
+
+/* An admin can try commands out before creating their bot. No list has the disabled apps. */
+static void end_trial(struct reader_job *job, struct reader *reader)
+{
+    struct work *work = CONTAINER_OF(job, struct work, job);
+    const Raftogram__V1__SetCommandsRequest *request = (const void *)work->call->request;
+    struct chat *chat = work->dispatch->chat;
     struct buf holder = {0};
-    bool is_taken = false;
-    for (size_t i = 0; !is_taken && i < request->n_commands; i++) {
-        const char *name = request->commands[i]->name;
-        is_taken = chat_find_command(work->dispatch->chat, bytes_of_text(name), &holder) == 0;
-        if (is_taken) {
-            refuse_taken(work, name, buf_text(&holder));
-        }
+    size_t at = 0;
+    (void)reader;
+    while (at < request->n_commands &&
+           chat_find_command(chat, bytes_of_text(request->commands[at]->name), &holder) != 0) {
+        at++;
+    }
+    if (at < request->n_commands) {
+        refuse_taken(work, request->commands[at]->name, buf_text(&holder));
+    } else {
+        (void)work_refuse(work, is_full(chat) ? COMMAND_TOO_MANY_APPS : COMMAND_USER_NOT_FOUND);
     }
     buf_finish(&holder);
-    return is_taken;
+}
+
+static bool is_trial(const struct work *work)
+{
+    const Raftogram__V1__SetCommandsRequest *request = (const void *)work->call->request;
+    return work->request.outcome == NODE_OK &&
+           work->request.result.outcome == COMMAND_USER_NOT_FOUND &&
+           bytes_has_prefix(bytes_of_text(request->bot_id), bytes_of_text("trial-"));
 }
 
 static void set_applied(struct work *work)
@@ -149,7 +171,9 @@ static void set_applied(struct work *work)
     if (work->request.outcome == NODE_OK && work->request.result.outcome == COMMAND_COMMAND_TAKEN &&
         account_list_next(&items, &name) && account_list_next(&items, &holder)) {
         refuse_taken(work, name.data, holder.data);
-    } else if (!refuse_taken_without_bot(work) && !work_refuse_result(work)) {
+    } else if (is_trial(work)) {
+        work_post(work, end_trial);
+    } else if (!work_refuse_result(work)) {
         Raftogram__V1__SetCommandsResponse response = RAFTOGRAM__V1__SET_COMMANDS_RESPONSE__INIT;
         dispatch_finish_work(work, &response.base);
     }

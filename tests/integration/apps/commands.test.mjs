@@ -135,8 +135,9 @@ test('raftogramctl adds an app, and sets and lists commands, which a backup hold
   await run(['app', 'set', 'zed', 'zip::Packs']);
   assert.deepEqual(JSON.parse((await run(['app', 'list', '-o', 'json'])).stdout).commands.at(-1), { name: 'zip', hint: '', description: 'Packs', botId: 'zed' });
 
-  assert.match((await run(['app', 'add', 'late', 'zip'], 1)).stderr, /belongs to zed[^]*late was created; finish with raftogramctl app set and app token/);
-  await run(['app', 'set', 'late']);
+  assert.match((await run(['app', 'add', 'late', 'zip'], 1)).stderr, /nothing was changed: .* belongs to zed/);
+  assert.equal(await outcomeOf(set('root', 'late', ['zip'])), 'NOT_FOUND USER_NOT_FOUND');
+  await run(['app', 'add', 'late']);
   assert.match((await run(['app', 'list'])).stdout, /^- +late\b/m);
   assert.match((await run(['app', 'token', 'late'])).stdout, /^SLACK_BOT_TOKEN=xoxb-rgt_/m);
   assert.match((await run(['app', 'token', ''], 2)).stderr, /id is empty/);
@@ -145,4 +146,11 @@ test('raftogramctl adds an app, and sets and lists commands, which a backup hold
   await run(['backup', 'save', file]);
   await ctl(['backup', 'verify', file]);
   assert.match((await run(['backup', 'export', file, '-all'])).stdout, /"zed".*"commands":\["zip","","Packs"\]/);
+
+  await Promise.all(Array.from({ length: 100 }, async (_, i) => {
+    await call('root', 'CreateBot', { userId: `filler${i}`, roles: ['bot'] });
+    await set('root', `filler${i}`).catch((error) => assert.match(error.message, /TOO_MANY_APPS/));
+  }));
+  assert.match((await run(['app', 'add', 'surplus'], 1)).stderr, /nothing was changed: .*TOO_MANY_APPS/);
+  assert.deepEqual((await call('root', 'GetUsers', { userIds: ['surplus'] })).users, []);
 });
