@@ -2,6 +2,7 @@
  * of its kind, so the time is linear in the length of the text. */
 #include "markup/markup_internal.h"
 
+#include "base/text.h"
 #include "base/text_file.h"
 
 #include <ctype.h>
@@ -477,6 +478,21 @@ static const char *skip_codes(const char *at, const char *limit, ptrdiff_t step)
     return at;
 }
 
+/* Faces, hands, hearts and cheers. Unlike those of things, their names are rare in identifiers. */
+static bool is_gesture(struct bytes emoji)
+{
+    static const uint32_t ranges[][2] = {{0x2705, 0x2705},   {0x2764, 0x2764},   {0x1f389, 0x1f38a},
+                                         {0x1f446, 0x1f450}, {0x1f493, 0x1f49f}, {0x1f600, 0x1f64f},
+                                         {0x1f910, 0x1f92f}, {0x1f970, 0x1f97a}};
+    const uint32_t point = text_code_point((struct bytes){emoji.data, bytes_utf8_character(emoji)});
+    for (size_t i = 0; i < sizeof(ranges) / sizeof(ranges[0]); i++) {
+        if (point >= ranges[i][0] && point <= ranges[i][1]) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* An app reads "thanks🎉" as "thanks:tada:", which the web UI would show as text. That must not
  * affect "std::thread::id", "a:key:b" or "main.c:100:". */
 static struct bytes find_attached_emoji(struct span span, const char *at, const char *close)
@@ -495,7 +511,8 @@ static struct bytes find_attached_emoji(struct span span, const char *at, const 
     const bool is_attached = (at > span.begin && markup_is_letter_before(span.begin, before + 1)) ||
                              markup_is_letter_at(after);
     const bool is_inside =
-        *before == ':' || *after == ':' || (is_of_identifier(*before) && is_of_identifier(*after));
+        *before == ':' || *after == ':' ||
+        (is_of_identifier(*before) && is_of_identifier(*after) && !is_gesture(emoji));
     return is_attached && !is_inside ? emoji : (struct bytes){0};
 }
 

@@ -288,6 +288,9 @@ static void test_emoji_become_their_codes(void **state)
         {"**🎉**", "*:tada:*"}};
     static const char *const both[][2] = {{"thanks🎉🎉", "thanks:tada::tada:"},
                                           {"🎉done", ":tada:done"},
+                                          {"great🎉thanks", "great:tada:thanks"},
+                                          {"a👍b😂😂c", "a:+1:b:joy::joy:c"},
+                                          {"faces::joy::new"},
                                           {"好🎉好", "好:tada:好"},
                                           {"👍🏽", ":+1::skin-tone-4:"},
                                           {"`🎉` ™ →"},
