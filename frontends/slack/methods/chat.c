@@ -1,6 +1,7 @@
 /* The chat methods. */
 #include "slack/send.h"
 #include "slack/target.h"
+#include "slack/update_queue.h"
 
 struct post {
     char channel_id[LOOKUP_ID_BYTES_MAX + 1];
@@ -422,9 +423,14 @@ static void send_edit(struct slack_call *call)
     change(call, RAFTOGRAM__V1__MESSAGE_KIND__EDIT, on_updated);
 }
 
+static void queue_edit(struct slack_call *call)
+{
+    slack_queue_update(call, send_edit);
+}
+
 static void update(struct slack_call *call)
 {
-    find_changed(call, send_edit);
+    find_changed(call, queue_edit);
 }
 
 static void on_deleted(struct slack_call *call)
