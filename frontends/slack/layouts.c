@@ -95,6 +95,7 @@ static int encode(struct slack_layout *layout, const json_t *arguments)
 static const char *read_complete(struct slack_layout *layout, const json_t *arguments)
 {
     layout->content.has_layout = true;
+    layout->content.packs_ids = true;
     const char *error = slack_content_read(&layout->content, arguments);
     if (error != NULL) {
         return error;
@@ -132,11 +133,10 @@ const char *slack_layout_read(struct slack_layout *layout, json_t *arguments,
 
 void slack_layout_fill(struct slack_layout *layout, Raftogram__V1__SendMessageRequest *request)
 {
-    if (layout->encoded.size == 0) {
-        slack_content_fill(&layout->content, request);
-    } else {
+    slack_content_fill(&layout->content, request);
+    if (layout->encoded.size > 0) {
         request->layout = unconst(buf_text(&layout->encoded));
-        request->mentioned = &layout->content.mentioned;
+        request->payload = (ProtobufCBinaryData){0}; /* the node derives and shortens it */
     }
 }
 

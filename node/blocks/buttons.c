@@ -1,14 +1,17 @@
 /* Our Button has no block_id, and its action_id is unique in the message, not only in a block. What
  * does not fit therefore travels in the value, as `slack:[BLOCK_ID, ACTION_ID, VALUE]`. A button
- * that needs none of this has its value as it is. */
+ * that needs none of this has its value as it is, and so have those of a native bot's layout.
+ * docs/design/slack-text.md lists the action ids that are made up here. */
 #include "blocks/buttons.h"
 
 #include "blocks/blocks_internal.h"
 #include "markup/markup.h"
+#include "markup/plain.h"
 
 #define PACKED_PREFIX "slack:"
 #define MADE_UP_PREFIX "button-"   /* of an action_id */
 #define DEFAULT_BLOCK_ID "buttons" /* Slack makes one up too */
+#define ROW_SEPARATOR ": "
 #define ID_CHARACTERS_MAX 255
 #define LABEL_CHARACTERS_MAX 75
 #define VALUE_CHARACTERS_MAX 2000
@@ -35,6 +38,19 @@ static void warn_of_loss(struct slack_content *content, const char *what)
     if (!content->has_layout) {
         slack_content_warn(content, what);
     }
+}
+
+static void shorten(struct buf *text, size_t characters_max)
+{
+    if (blocks_count_characters(buf_text(text)) <= characters_max) {
+        return;
+    }
+    size_t size = 0;
+    for (size_t count = 0; count < characters_max; size++) {
+        count += (text->data[size] & 0xc0) != 0x80;
+    }
+    buf_cut(text, size - 1);
+    buf_append_text(text, "…");
 }
 
 /* A label has no markup, so its short codes become emoji. */
@@ -69,40 +85,70 @@ struct source {
     struct buf action_id;
     struct buf value;
     struct buf label;
+    const json_t *confirm; /* NULL: it has none */
 };
 
-static void append_value(struct slack_content *content, struct source *source, bool is_renamed,
+static bool packs_ids(const struct slack_content *content)
+{
+    return !content->has_layout || content->packs_ids;
+}
+
+/* False: its ids do not fit. */
+static bool append_value(struct slack_content *content, struct source *source, bool is_renamed,
                          struct buf *out)
 {
     const char *block_id = buf_text(&source->block_id);
     const char *value = buf_text(&source->value);
     const char *lost_id = is_renamed ? buf_text(&source->action_id) : "";
-    if (needs_packing(block_id, lost_id, value)) {
+    const bool is_packed = packs_ids(content) && needs_packing(block_id, lost_id, value);
+    if (is_packed) {
         json_t *packed = json_pack("[sss]", block_id, lost_id, value);
         buf_append_text(out, PACKED_PREFIX);
         json_append_value(out, packed);
         json_decref(packed);
         if (blocks_count_characters(buf_text(out)) <= VALUE_CHARACTERS_MAX) {
-            return;
+            return true;
         }
         warn_of_loss(content, is_renamed ? "action_id" : "block_id");
         buf_cut(out, 0);
     }
     buf_append_text(out, value);
+    return !is_packed;
+}
+
+static void make_up_id(const struct slack_content *content, struct source *source, struct buf *out)
+{
+    for (size_t n = content->button_count + 1; !buf_failed(out) && !is_free(content, buf_text(out));
+         n++) {
+        buf_cut(out, 0);
+        buf_printf(out, MADE_UP_PREFIX "%zu", n);
+        if (source->confirm != NULL) {
+            buf_append_byte(out, '?');
+            append_label(json_object_get(source->confirm, "text"), out);
+        } else if (!packs_ids(content) && source->action_id.size > 0) {
+            buf_printf(out, "=%s", buf_text(&source->action_id));
+        }
+        shorten(out, ID_CHARACTERS_MAX);
+    }
 }
 
 static void add_button(struct slack_content *content, struct source *source, const json_t *style)
 {
     struct buf action_id = {0};
     struct buf value = {0};
-    buf_append_text(&action_id, buf_text(&source->action_id));
-    const bool is_renamed = action_id.size > 0 && !is_free(content, buf_text(&action_id));
-    for (size_t n = content->button_count + 1;
-         !buf_failed(&action_id) && !is_free(content, buf_text(&action_id)); n++) {
-        buf_cut(&action_id, 0);
-        buf_printf(&action_id, MADE_UP_PREFIX "%zu", n);
+    const bool is_renamed =
+        source->confirm != NULL || !is_free(content, buf_text(&source->action_id));
+    const bool has_ids =
+        append_value(content, source, is_renamed && source->action_id.size > 0, &value);
+    if (!has_ids && source->confirm != NULL) {
+        buf_finish(&value);
+        return;
     }
-    append_value(content, source, is_renamed, &value);
+    if (is_renamed) {
+        make_up_id(content, source, &action_id);
+    } else {
+        buf_append_text(&action_id, buf_text(&source->action_id));
+    }
     Raftogram__V1__Button *button = &content->buttons[content->button_count];
     raftogram__v1__button__init(button);
     button->action_id = slack_content_keep(content, &action_id);
@@ -139,14 +185,15 @@ static bool take_button(struct slack_content *content, const json_t *button, con
         blocks_count_characters(buf_text(&source.block_id)) <= ID_CHARACTERS_MAX &&
         blocks_count_characters(buf_text(&source.action_id)) <= ID_CHARACTERS_MAX &&
         blocks_count_characters(buf_text(&source.value)) <= VALUE_CHARACTERS_MAX;
-    /* A client that cannot draw the layout would not ask before the press. */
-    const bool needs_layout = json_is_object(json_object_get(button, "confirm"));
-    if (needs_layout) {
+    if (json_is_object(json_object_get(button, "confirm"))) {
+        source.confirm = json_object_get(button, "confirm");
         warn_of_loss(content, "confirm");
     }
+    /* A client that cannot draw the layout would not ask before the press. */
+    const bool is_left_out = source.confirm != NULL && content->has_layout;
     if (content->button_count == SLACK_BUTTONS_MAX) {
         warn_of_loss(content, "further_buttons");
-    } else if (is_valid && !(needs_layout && content->has_layout)) {
+    } else if (is_valid && !is_left_out) {
         add_button(content, &source, json_object_get(button, "style"));
     }
     struct buf *parts[] = {&source.block_id, &source.action_id, &source.value, &source.label};
@@ -196,6 +243,8 @@ static bool take_value(struct slack_content *content, json_t *value, const json_
     const json_t *type = json_object_get(value, "type");
     const json_t *own_id = json_object_get(value, "block_id");
     const bool has_controls = markup_is(type, "actions") || markup_is(type, "context_actions");
+    const bool is_section = markup_is(type, "section");
+    const size_t first = content->button_count;
     if (markup_is(type, "input")) {
         warn_of_loss(content, "input");
     }
@@ -206,7 +255,14 @@ static bool take_value(struct slack_content *content, json_t *value, const json_
             strcmp(key, "accessory") == 0 || strcmp(key, "element") == 0 ||
                 strcmp(key, "actions") == 0 || (has_controls && strcmp(key, "elements") == 0));
     }
-    return is_valid;
+    if (is_section && content->button_count > first) {
+        const json_t *text = json_object_get(value, "text");
+        content->rows[first] =
+            text != NULL ? text : json_array_get(json_object_get(value, "fields"), 0);
+    }
+    /* The buttons of an unknown block may follow other rules. */
+    const bool is_unknown = type != NULL && !is_section && !has_controls;
+    return is_valid || (is_unknown && content->has_layout);
 }
 
 bool slack_take_buttons(struct slack_content *content, json_t *list)
@@ -214,7 +270,88 @@ bool slack_take_buttons(struct slack_content *content, json_t *list)
     return take_value(content, list, NULL, false);
 }
 
+/* ---- rows: clients that draw no layout show all buttons below the text ---- */
+
+static bool skip_mention(void *context, struct bytes id, struct buf *out)
+{
+    (void)context;
+    (void)id;
+    (void)out;
+    return false;
+}
+
+static void append_person(void *context, char sign, struct bytes id, struct bytes name,
+                          struct buf *out)
+{
+    char ours[SLACK_OWN_ID_BYTES_MAX + 1];
+    (void)context;
+    if (sign == '@' && slack_read_id(id, "UBS", ours)) {
+        buf_printf(out, "@%s", ours);
+    } else {
+        buf_append(out, name.data, name.size);
+    }
+}
+
+static void append_first_line(const json_t *text, struct buf *out)
+{
+    const struct markup_dialect dialect = {.is_from_app = true, .append_reference = append_person};
+    const struct plain_options options = {.size_max = 1, .append_mention = skip_mention};
+    struct buf marked = {0};
+    struct buf plain = {0};
+    mrkdwn_append(json_object_get(text, "text"), markup_is(json_object_get(text, "type"), "mrkdwn"),
+                  &dialect, &marked);
+    plain_append(bytes_of_text(buf_text(&marked)), &options, &plain);
+    const char *lines = buf_text(&plain);
+    json_t *line = json_stringn(lines, strcspn(lines, "\n"));
+    append_label(line, out);
+    json_decref(line);
+    out->failed |= buf_failed(&marked) || buf_failed(&plain);
+    buf_finish(&marked);
+    buf_finish(&plain);
+}
+
+void slack_label_rows(struct slack_content *content)
+{
+    const size_t count = content->has_layout ? content->button_count : 0;
+    bool is_shared[SLACK_BUTTONS_MAX] = {0};
+    for (size_t i = 0; i < count; i++) {
+        for (size_t k = 0; k < count; k++) {
+            is_shared[i] |=
+                k != i && strcmp(content->buttons[i].label, content->buttons[k].label) == 0;
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (is_shared[i] && content->rows[i] != NULL) {
+            struct buf label = {0};
+            buf_printf(&label, "%s" ROW_SEPARATOR, content->buttons[i].label);
+            append_first_line(content->rows[i], &label);
+            shorten(&label, LABEL_CHARACTERS_MAX);
+            content->buttons[i].label = slack_content_keep(content, &label);
+        }
+    }
+}
+
 /* ---- to Slack's ---- */
+
+/* An app may send the blocks that it has read, and the button must still ask. NULL: it does not. */
+static json_t *confirm_json(const char *action_id)
+{
+    const char *number =
+        has_prefix(action_id, MADE_UP_PREFIX) ? action_id + strlen(MADE_UP_PREFIX) : "";
+    const char *sign = number + strspn(number, "0123456789");
+    if (*sign != '?') {
+        return NULL;
+    }
+    const char *const texts[][2] = {
+        {"title", "Are you sure?"}, {"text", sign + 1}, {"confirm", "OK"}, {"deny", "Cancel"}};
+    json_t *confirm = json_object();
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        (void)json_object_set_new(
+            confirm, texts[i][0],
+            json_pack("{ss,ss,sb}", "type", "plain_text", "text", texts[i][1], "emoji", true));
+    }
+    return confirm;
+}
 
 /* Returns an element with its block_id. `button` may be NULL. A bot that uses our own API may have
  * put anybody's text into the value, so only what append_value() could have written is unpacked. */
@@ -233,12 +370,13 @@ static json_t *element_json(const char *action_id, const char *value,
     }
     const bool has_style =
         button != NULL && (size_t)button->style < sizeof(styles) / sizeof(styles[0]);
-    json_t *element = json_pack("{ss,ss,ss,s{ss,ss,sb},ss*,ss*}", "type", "button", "block_id",
-                                parts[0][0] != '\0' ? parts[0] : DEFAULT_BLOCK_ID, "action_id",
-                                parts[1][0] != '\0' ? parts[1] : action_id, "text", "type",
-                                "plain_text", "text", button != NULL ? button->label : action_id,
-                                "emoji", true, "value", parts[2][0] != '\0' ? parts[2] : NULL,
-                                "style", has_style ? styles[button->style] : NULL);
+    json_t *element =
+        json_pack("{ss,ss,ss,s{ss,ss,sb},ss*,ss*,so*}", "type", "button", "block_id",
+                  parts[0][0] != '\0' ? parts[0] : DEFAULT_BLOCK_ID, "action_id",
+                  parts[1][0] != '\0' ? parts[1] : action_id, "text", "type", "plain_text", "text",
+                  button != NULL ? button->label : action_id, "emoji", true, "value",
+                  parts[2][0] != '\0' ? parts[2] : NULL, "style",
+                  has_style ? styles[button->style] : NULL, "confirm", confirm_json(action_id));
     json_decref(packed);
     return element;
 }
@@ -256,6 +394,7 @@ json_t *slack_action_json(const Raftogram__V1__Interaction *press,
 struct press {
     const json_t *action;
     struct blocks_element element;
+    bool compares_labels;
     size_t match_count;
 };
 
@@ -263,8 +402,10 @@ static bool has_label(const json_t *button, const json_t *action)
 {
     struct buf label = {0};
     append_label(json_object_get(button, "text"), &label);
-    const bool is_same =
-        strcmp(buf_text(&label), blocks_member(json_object_get(action, "text"), "text")) == 0;
+    const char *stored = blocks_member(json_object_get(action, "text"), "text");
+    const char *rest =
+        has_prefix(stored, buf_text(&label)) ? stored + strlen(buf_text(&label)) : NULL;
+    const bool is_same = rest != NULL && (rest[0] == '\0' || has_prefix(rest, ROW_SEPARATOR));
     buf_finish(&label);
     return is_same;
 }
@@ -280,7 +421,7 @@ static int match_press(void *context, const struct blocks_element *element)
         return 0;
     }
     if ((has_prefix(action_id, MADE_UP_PREFIX) || strcmp(action_id, element->action_id) == 0) &&
-        has_label(element->json, press->action)) {
+        (!press->compares_labels || has_label(element->json, press->action))) {
         press->element = *element;
         press->match_count++;
     }
@@ -289,8 +430,13 @@ static int match_press(void *context, const struct blocks_element *element)
 
 bool slack_find_pressed(const json_t *root, const json_t *action, struct blocks_element *out)
 {
-    struct press press = {.action = action};
+    struct press press = {.action = action, .compares_labels = true};
     (void)blocks_walk(root, match_press, &press);
+    /* The press of a native layout's repeated id has the label of the first such button. */
+    if (press.match_count == 0 && !has_prefix(blocks_member(action, "action_id"), MADE_UP_PREFIX)) {
+        press.compares_labels = false;
+        (void)blocks_walk(root, match_press, &press);
+    }
     if (press.match_count == 1) {
         *out = press.element;
     }

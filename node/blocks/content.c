@@ -148,6 +148,7 @@ static void write_text(struct slack_content *content, const json_t *arguments, j
     bool has_broadcast = false;
     bool is_loud = false;
     const struct markup_dialect dialect = {.is_from_app = true,
+                                           .is_drawn = content->has_layout,
                                            .has_broadcast = &has_broadcast,
                                            .has_loud_broadcast = &is_loud,
                                            .append_reference = append_reference,
@@ -197,6 +198,7 @@ const char *slack_content_read(struct slack_content *content, const json_t *argu
     } else if (attachments == NULL || !slack_take_buttons(content, attachments)) {
         error = "invalid_attachments";
     } else {
+        slack_label_rows(content);
         write_text(content, arguments, blocks, attachments);
         const bool has_blocks =
             content->has_layout && blocks_walk_blocks(arguments, stop, NULL) != 0;

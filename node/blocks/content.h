@@ -13,6 +13,7 @@
 /* Zeroed at first. It points into itself, so it must not move. */
 struct slack_content {
     bool has_layout; /* set by the owner: the blocks are stored too */
+    bool packs_ids;  /* likewise: even then, the value of a button has its ids (buttons.c) */
     struct buf text;
     json_t *warnings; /* strings for response_metadata.warnings; NULL: there are none */
     size_t button_count;
@@ -21,7 +22,8 @@ struct slack_content {
     char *mentioned_ids[SLACK_MENTIONS_MAX];
     Raftogram__V1__Button buttons[SLACK_BUTTONS_MAX];
     Raftogram__V1__Button *button_list[SLACK_BUTTONS_MAX];
-    json_t *strings; /* owns what these point to */
+    const json_t *rows[SLACK_BUTTONS_MAX]; /* during the read: the text beside each, or NULL */
+    json_t *strings;                       /* owns what these point to */
     bool lacks_memory;
 };
 

@@ -105,7 +105,8 @@ int layout_derive(Raftogram__V1__SendMessageRequest *request, size_t payload_byt
         *error = rc == ERR_FULL ? TOO_LARGE : "it must be a JSON object of at most 32 levels";
         return rc;
     }
-    /* This comes first, so that no generated id has to travel in a button's value. */
+    /* It is an argument of Slack's methods, and would replace the text that the web UI shows. */
+    (void)json_object_del(layout, "markdown_text");
     struct slack_content content = {.has_layout = true};
     const char *refusal = slack_content_read(&content, layout);
     if (layout_is_drawn(layout)) {

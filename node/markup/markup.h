@@ -98,6 +98,7 @@ struct markup_dialect {
      * tables outside blocks stay markup, and its word joiners count. A group is a reference too,
      * and a plain_text has only quoted ones. */
     bool is_from_app;
+    bool is_drawn;            /* by the web UI, which shows a shared message as any other card */
     bool *has_broadcast;      /* set by <!channel> and its like; may be NULL */
     bool *has_loud_broadcast; /* set with it, but not by <!here>; may be NULL */
     /* Writes a reference to a person ('@') or a channel ('#'). `name` is its label, or else its id,

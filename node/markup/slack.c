@@ -429,7 +429,7 @@ static void append_quoted(const struct slack_writer *outer, const json_t *attach
     struct slack_writer writer = {
         .dialect = &dialect, .quote_depth = outer->quote_depth + 1, .out = outer->out};
     const size_t start = writer.out->size;
-    if (is_shared(attachment)) {
+    if (is_shared(attachment) && !dialect.is_drawn) {
         append_shared(&writer, attachment);
     } else {
         append_card(&writer, attachment, NULL);

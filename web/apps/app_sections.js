@@ -134,10 +134,10 @@ function showNewApp({ client, allRoles }, show, onBack) {
     const listed = commands.read();
     if (!userId.value) throw new Error('Enter a username for the app.');
     if (!bot && roles.read().length === 0) throw new Error('Choose a role. Without one, the app cannot read or write in public channels.');
-    if (manifest) await directory.load(userId.value, 0);
+    await directory.load(userId.value, 0);
     const isNew = !directory.account(userId.value);
     const features = manifest?.features ?? (manifest && !isNew ? NO_FEATURES : undefined);
-    if (manifest) await tryOut(client, { commands: isNew ? listed : undefined, features });
+    await tryOut(client, { commands: isNew ? listed : undefined, features });
     bot ??= await createBot(client, { userId: userId.value, displayName: name.value.trim(), roles: roles.read() });
     if (!bot) return;
     account.disabled = true;

@@ -1,5 +1,6 @@
 // Draws the buttons of a bot's message, with the state of the user's presses.
 import { withVisibleControls } from '../lib/bidi.js';
+import { confirmed } from '../lib/confirm.js';
 import { make, setText } from '../lib/dom.js';
 import { explain } from '../lib/format.js';
 import { messageKey } from './interactions.js';
@@ -73,7 +74,15 @@ export class Buttons {
       const text = withVisibleControls(label);
       /** @type {HTMLButtonElement} */
       const button = make('button', { type: 'button', class: LOOKS[style ?? ''] ?? 'button' }, make('bdi', {}, text));
-      button.addEventListener('click', () => { if (!isPending(pressOf(actionId))) this.#interactions.press(place, message, actionId); });
+      button.addEventListener('click', async () => {
+        if (isPending(pressOf(actionId))) return;
+        // Where blocks were stored as text, the id has the text of `confirm`.
+        const asked = /^button-\d+\?([^]*)/.exec(actionId);
+        if (asked && !await confirmed({
+          title: 'Are you sure?', quote: withVisibleControls(asked[1]), text: `The app ${nameText(message.authorId)} asks you to confirm this.`, action: text,
+        })) return;
+        this.#interactions.press(place, message, actionId);
+      });
       return { actionId, button };
     });
     const element = make('div', { class: 'bot-buttons' }, make('div', { role: 'group', 'aria-label': 'Buttons' }, ...buttons.map(({ button }) => button)), status);

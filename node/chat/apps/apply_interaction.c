@@ -115,6 +115,15 @@ static bool find_repeated(struct step *step, uint64_t *sequence)
 
 /* ---- checks ---- */
 
+/* A layout may repeat an action id. The derived button is then "button-N=ID" (blocks/buttons.c). */
+static const char *id_in_layout(const char *id)
+{
+    static const char prefix[] = "button-";
+    const char *number = strncmp(id, prefix, strlen(prefix)) == 0 ? id + strlen(prefix) : "";
+    const char *sign = number + strspn(number, "0123456789");
+    return sign[0] == '=' && sign[1] != '\0' ? sign + 1 : id;
+}
+
 static enum command_outcome find_button(struct step *step)
 {
     if (step->original->is_deleted) {
@@ -140,6 +149,9 @@ static enum command_outcome find_button(struct step *step)
     for (size_t i = 0; i < extras.button_count; i++) {
         if (bytes_equal(bytes_of_text(extras.buttons[i].action_id), step->interaction.action_id)) {
             step->button = extras.buttons[i];
+            if (extras.layout != NULL) {
+                step->interaction.action_id = bytes_of_text(id_in_layout(step->button.action_id));
+            }
             return COMMAND_OK;
         }
     }

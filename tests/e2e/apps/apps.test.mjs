@@ -28,7 +28,7 @@ async function interactionsOf(userId) {
 async function failing(page) {
   const plan = { method: '', isDone: false };
   const pass = await interceptCalls(page, (request, socket) => {
-    if (!plan.method || !request.method?.endsWith(plan.method)) return false;
+    if (!plan.method || !request.method?.endsWith(plan.method) || request.params?.botId?.startsWith('trial-')) return false;
     plan.method = '';
     if (plan.isDone) queueMicrotask(() => pass({ ...request, id: 999999 }));
     socket.send(JSON.stringify({ jsonrpc: '2.0', id: request.id, error: { code: 13, message: 'INTERNAL', data: { status: 'INTERNAL' } } }));
@@ -222,6 +222,20 @@ test('a guest sees a private answer, and an acknowledgement is a response', asyn
   await bot.send({ channelId: direct.channelId, text: 'Not allowed', aboutChannelId: channelId });
   await see(page, '.is-private', 'Not allowed');
   await see(page, '.is-private .name-bot', 'Bot');
+});
+
+test('a button whose blocks were stored as text still asks first', async () => {
+  await bot.send({ channelId: 'general', text: 'Old tables', buttons: [{ actionId: 'button-1?It is final.', label: 'Drop', value: 'drop' }] });
+  const page = await scene.open(scene.bob, '#general');
+  const drops = async () => (await interactionsOf('bob')).all.filter(({ value }) => value === 'drop').length;
+  for (const choice of ['Cancel', 'Drop']) {
+    await press(page, 'Drop');
+    await see(page, '#confirm-dialog', /It is final\..*Deploy bot/);
+    assert.equal(await drops(), 0);
+    await press(page, choice, '#confirm-dialog');
+    await gone(page, '#confirm-dialog');
+  }
+  await until('the press', async () => await drops() === 1);
 });
 
 test('a command is chosen and sent by touch', async () => {

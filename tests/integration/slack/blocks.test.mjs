@@ -7,6 +7,7 @@ import { until } from '../lib/cluster.mjs';
 import { base64, openStream, textOf } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { HookReceiver } from '../lib/hook_receiver.mjs';
+import { exchange } from '../lib/http.mjs';
 import { saveSecret } from '../lib/logins.mjs';
 import { callSlack, slackId } from '../lib/slack.mjs';
 import { SlackSocket } from '../lib/slack_socket.mjs';
@@ -245,6 +246,74 @@ test('buttons work in attachments, with a URL and as feedback; older clients get
   assert.deepEqual((await read({ channel, ts })).blocks, [section('Dropped', { block_id: 'done' })]);
   assert.deepEqual(await drop('once'), first);
   assert.equal(await outcomeOf(drop('again')), NO_ELEMENT);
+});
+
+test('older clients can tell the rows of a poll apart, and each kind of bot gets what it gave', async () => {
+  const channelId = 'rows';
+  const blocks = ['Tea', 'Soup', 'é'.repeat(80)].map((value, i) =>
+    section(`*${value}*\n2 votes`, { block_id: `row${i}`, accessory: button('Vote', { action_id: 'vote', value }) }));
+  await post(channelId, { blocks });
+  await call('bot', 'SendMessage', { channelId, layout: JSON.stringify({ blocks }) });
+  for (const { sequence, buttons } of await history(channelId)) {
+    assert.deepEqual(buttons.map(({ label }) => label), ['Vote: Tea', 'Vote: Soup', `Vote: ${'é'.repeat(68)}…`]);
+    const { actions: [action] } = await delivered(() => call('ann', 'PressButton', { channelId, sequence, actionId: buttons[1].actionId }));
+    assert.deepEqual([action.block_id, action.action_id, action.value, action.text.text], ['row1', 'vote', 'Soup', 'Vote']);
+  }
+  const { interaction } = await last((await call('ann', 'OpenDirect', { userIds: ['bot'] })).channel.channelId);
+  assert.deepEqual([interaction.actionId, interaction.value], ['vote', 'Soup']);
+});
+
+test('where blocks are stored as text, a button keeps its question, also if the app sends it back', async () => {
+  const channelId = 'flat';
+  const drop = button('Drop', { action_id: 'drop', value: 'v', confirm: { title: plain('Sure?'), text: plain('It is final.') } });
+  const posted = await post(channelId, { blocks: [actions(drop, { ...drop, value: 'v'.repeat(2000) })] });
+  assert.match(posted.warning, /^blocks_stored_as_text/);
+  const actionId = 'button-1?It is final.';
+  assert.deepEqual((await last(channelId)).buttons.map((row) => row.actionId), [actionId]);
+  const { actions: [action], message } = await delivered(() => call('ann', 'PressButton', { channelId, sequence: 1, actionId }));
+  assert.deepEqual([action.block_id, action.action_id, action.value], ['b', 'drop', 'v']);
+  assert.equal(message.blocks.at(-1).elements[0].confirm.text.text, 'It is final.');
+});
+
+test('updates of different parts at once keep each other', async () => {
+  const { channel, ts } = await post('parts', { text: 't' });
+  for (const word of ['a', 'b', 'c']) {
+    const parts = { blocks: [{ type: 'divider', block_id: word }], attachments: [{ text: word }], metadata: { event_type: word } };
+    const changes = [['blocks', [{}]], ...Object.entries(parts)];
+    const results = await Promise.all(changes.map(([name, value]) => slack('chat.update', { channel, ts, [name]: value })));
+    assert.deepEqual(results.map(({ ok }) => ok), [false, true, true, true]);
+    const { blocks, attachments, metadata } = await read({ channel, ts });
+    assert.deepEqual({ blocks, attachments, metadata }, parts);
+  }
+});
+
+test('no member that the web UI ignores displaces the text that it shows', async () => {
+  await post('same', { blocks: [{ type: 'divider' }] });
+  for (const layout of [
+    { text: 'shown', markdown_text: 'hidden', attachments: [{}] },
+    { attachments: [{ is_share: true, text: 'shown', message_blocks: [{ message: { blocks: [section('hidden')] } }] }] },
+    { attachments: [{ is_share: true, text: 'shown', blocks: [section('too')] }] },
+    { attachments: [{ is_share: true, footer: 'shown' }] },
+    { blocks: [section('shown'), { type: 'future', element: { type: 'button' } }] },
+  ]) {
+    await call('bot', 'SendMessage', { channelId: 'same', layout: JSON.stringify(layout) });
+    const text = textOf(await last('same'));
+    assert.match(text, /shown/);
+    assert.doesNotMatch(text, /hidden/);
+  }
+});
+
+test('the largest layout fits the default limit of a body, however an SDK escapes it', async () => {
+  const blocks = JSON.stringify(filler(256));
+  const headers = { authorization: `Bearer xoxb-${tokens.bot}` };
+  const { channel } = await post('escaped', { text: 'first' });
+  for (const [type, body] of [
+    ['x-www-form-urlencoded', String(new URLSearchParams({ channel, blocks }))],
+    ['json', `{"channel": "${channel}", "blocks": ${blocks.replaceAll('é', '\\u00e9')}}`],
+  ]) {
+    const { json } = await exchange(node, '/slack/api/chat.postMessage', { method: 'POST', headers: { ...headers, 'content-type': `application/${type}` }, body });
+    assert.deepEqual([json.ok, json.warning], [true, undefined]);
+  }
 });
 
 test('hooks and exports have layouts and values until an erasure; an import keeps the text', async () => {

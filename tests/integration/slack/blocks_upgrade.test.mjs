@@ -24,7 +24,7 @@ test('blocks are stored as text and buttons, and nothing needs the format', asyn
   const { ts, warning } = await slack('chat.postMessage', { channel, blocks: [{ type: 'actions', elements }], metadata: { event_type: 'a' } });
   assert.equal(warning, 'ignored_confirm,ignored_datepicker,ignored_metadata');
   const [{ layout, buttons }] = (await call('ReadHistory', { channelId: 'a' })).messages;
-  assert.deepEqual([layout, buttons.length], [undefined, 1]);
+  assert.deepEqual([layout, buttons.map(({ actionId }) => actionId)], [undefined, ['button-1?']]);
   const told = await slack('chat.postEphemeral', { channel, user: 'root', text: 'x', thread_ts: ts });
   assert.deepEqual([told.error, told.warning], [undefined, 'ignored_thread_ts']);
   const use = { channelId: 'a', sequence: 1, blockId: 'buttons', actionId: 'go', clientMessageId: 'i' };
