@@ -29,8 +29,6 @@ const TABLE = {
     SendMessages: { right: 'send', request: { messages: [{ channelId: 'a' }] }, on: unary },
     Publish: { right: 'send', request: { frame: 1, messages: [{ channelId: 'a' }] }, on: [] },
     ReadHistory: { right: 'read', request: { channelId: 'a' }, on: unary },
-    FindChannelName: { right: null, request: { name: 'a' }, on: unary },
-    BindChannelName: { right: 'users', request: { name: 'a', botId: 'nobody' }, on: unary },
     ListChannels: { right: null, request: {}, on: unary },
     Subscribe: { right: 'read', request: { channelId: 'a' }, on: ['ws'] },
     GetPresence: { right: 'read', request: { channelId: 'a' }, on: unary },
@@ -64,7 +62,6 @@ const TABLE = {
     ListScheduled: { right: null, request: {}, on: unary },
     CancelScheduled: { right: null, request: { scheduledId: '1' }, on: unary },
     GetInteraction: { right: 'read', request: { channelId: 'a', sequence: 1 }, on: unary },
-    UseElement: { right: 'read', request: { channelId: 'a', sequence: 1, blockId: 'b', actionId: 'x' }, on: unary },
     UploadFile: { right: 'send', request: { channelId: 'a', name: 'x' }, on: [] },
     DiscardUpload: { right: 'send', request: { channelId: 'a', fileId: '0'.repeat(32) }, on: unary },
     // Of a file that does not exist. files.test.mjs has who may download one.
@@ -178,6 +175,9 @@ const TABLE = {
   },
   // Push is off here. push/subscriptions.test.mjs has who may call them when it is on.
   'raftogram.v1.Apps': {
+    FindChannelName: { right: null, request: { name: 'a' }, on: unary },
+    BindChannelName: { right: 'users', request: { name: 'a', botId: 'nobody' }, on: unary },
+    UseElement: { right: 'read', request: { channelId: 'a', sequence: 1, blockId: 'b', actionId: 'x' }, on: unary },
     SetAppFeatures: { right: 'users', request: { botId: 'nobody' }, on: unary },
     ListApps: { right: null, request: {}, on: unary },
     RunShortcut: { right: 'read', request: { botId: 'nobody', callbackId: 'x', channelId: 'a', sequence: 1 }, on: unary },
