@@ -154,12 +154,16 @@ const IDEMPOTENT = new Set([
 // End of the generated part.
 // A late repeat of these can undo a later change, but programs rely on their being repeated.
 const ALSO_REPEATED = new Set(['PurgeChannel', 'UpdateChannel']);
-const REPEATED_BY_ID = new Set(['OpenHome', 'PressButton', 'RunCommand', 'RunShortcut', 'SendMessage', 'UseElement', 'UseView']);
+const REPEATED_BY_ID = new Set([
+  'AppendStream', 'OpenHome', 'PressButton', 'RunCommand', 'RunShortcut', 'SendMessage', 'StartAssistantThread',
+  'StopStream', 'UseElement', 'UseView',
+]);
 const WITHOUT_TOKEN = new Set(['Login', 'Register', 'SuggestUserId']);
 // These need no login either, but use the client's connection if it is open.
 const ALSO_WITHOUT_TOKEN = new Set(['ConfirmEmail', 'GetLoginOptions', 'GetLogo', 'GetOrganization', 'RequestPasswordReset', 'StopMail']);
 
 // A read that waits for a change says nothing about the link.
+const waitOf = (params) => Number(params?.waitMs) || 0;
 const isTimed = (call) => call.isSent && isReading(call) && !call.params?.waitMs;
 
 // Returns whether this call may be repeated without a visible effect.
@@ -169,6 +173,7 @@ function isRepeatable(method, params) {
   if (REPEATED_BY_ID.has(method)) return Boolean(params?.clientMessageId);
   if (method === 'ScheduleMessage') return Boolean(params?.message?.clientMessageId);
   if (method === 'SendMessages') return Boolean(params?.messages?.every?.((message) => message?.clientMessageId));
+  if (method === 'SetView') return Boolean(params?.requestId);
   if (method === 'PostToHook') return Boolean(params?.idempotencyKey);
   if (method === 'CreateChannel') return Boolean(params?.channelId);
   return false;
@@ -702,7 +707,7 @@ export class Client {
       const isMovable = retry && READS.has(method) && losses < this.#nodes.length - 1;
       const remainingMs = deadline - now();
       const tryMs = retry && repeatable
-        ? Math.min(remainingMs, this.#options.attemptTimeoutMs) : remainingMs;
+        ? Math.min(remainingMs, this.#options.attemptTimeoutMs + waitOf(params)) : remainingMs;
       const call = { method, params, tag, repeatable, isMovable, isBound: isBeforeLogin, timeoutMs: tryMs };
       try {
         return await new Promise((resolve, reject) => {
@@ -1542,7 +1547,7 @@ export class Client {
   #leaveIfMute(call) {
     const { answerPatienceMs, attemptTimeoutMs } = this.#options;
     const patienceMs = Math.min(answerPatienceMs, attemptTimeoutMs * 0.9);
-    const isMute = call.isSent && now() - call.sentAt >= patienceMs;
+    const isMute = call.isSent && now() - call.sentAt >= patienceMs + waitOf(call.params);
     if (isMute && this.#state === 'open' && this.#hasOtherNodes) this.#leaveSilent();
   }
 

@@ -15,6 +15,7 @@ const UNARY = captures(protos, /rpc (\w+)\(\w+\) returns \(\w+\)/g);
 const marked = (level) => captures(protos, new RegExp(`rpc (\\w+)[^;]*idempotency_level = ${level};`, 'g'));
 const [READS, IDEMPOTENT] = [marked('NO_SIDE_EFFECTS'), marked('IDEMPOTENT')];
 const CONDITIONAL = {
+  AppendStream: { clientMessageId: 'i' },
   CreateChannel: { channelId: 'c' },
   OpenHome: { clientMessageId: 'i' },
   PostToHook: { idempotencyKey: 'k' },
@@ -24,6 +25,8 @@ const CONDITIONAL = {
   ScheduleMessage: { message: { clientMessageId: 'i' } },
   SendMessage: { clientMessageId: 'i' },
   SendMessages: { messages: [{ clientMessageId: 'i' }] },
+  StartAssistantThread: { clientMessageId: 'i' },
+  StopStream: { clientMessageId: 'i' },
   UseElement: { clientMessageId: 'i' },
   UseView: { clientMessageId: 'i' },
 };
@@ -62,6 +65,8 @@ test('the server proposes a command again only for these writes', () => {
     'handlers_private.c prepare_creation': ['CreatePrivateChannel', 'OpenDirect'],
     'handlers_push.c prepare_change': ['GetPushKey', 'RegisterPush', 'UnregisterPush'],
     'handlers_unread.c mark_read_prepare': ['MarkRead'],
+    'handlers_write.c check_fields': ['AppendStream', 'StopStream'],
+    'handlers_write.c start_prepare': ['StartAssistantThread'],
   };
   const repeated = filesBelow('node/').filter((path) => /\/handlers_\w+\.c$/.test(path)).flatMap((path) => read(path).split('\n}\n')
     .filter((body) => /request\.may_repeat &?=/.test(body))
@@ -96,6 +101,7 @@ test('after a lost response, raftogram.js repeats only these, UpdateChannel and 
   const results = await Promise.all(UNARY.map((method) => isRepeated(method, method === 'SendMessages' ? { messages: [{}] } : {})));
   assert.deepEqual(UNARY.filter((_, i) => results[i]), [...READS, ...IDEMPOTENT, 'PurgeChannel', 'UpdateChannel'].sort());
   for (const [method, params] of Object.entries(CONDITIONAL)) assert.ok(await isRepeated(method, params), method);
+  assert.ok(await isRepeated('SetView', { requestId: 'i' }));
 });
 
 test('a Login with a code is never repeated', async () => {
@@ -116,4 +122,17 @@ test('a failed mail is not repeated, unlike other calls that are unavailable', a
   const client = connect('node.invalid', { WebSocket: Socket, backoffMinMs: 1 });
   await assert.rejects(client.call('TestMail', {}, { retry: true }).finally(() => client.close()), { reason: 'MAIL_FAILED' });
   assert.equal(reasons.length, 1);
+});
+
+test('a read is not repeated while it may still wait', async () => {
+  let count = 0;
+  class Socket {
+    constructor() { setImmediate(() => this.onmessage({ data: JSON.stringify({ method: 'hello', params: { hasQuorum: true } }) })); }
+    send() { count += 1; }
+    close() {}
+  }
+  const client = connect('node.invalid', { WebSocket: Socket, backoffMinMs: 1, attemptTimeoutMs: 10 });
+  await new Promise((resolve) => { client.on('hello', resolve); });
+  await assert.rejects(client.call('GetViews', { waitMs: 20000 }, { retry: true, signal: AbortSignal.timeout(200) }).finally(() => client.close()));
+  assert.equal(count, 1);
 });
