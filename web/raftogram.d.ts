@@ -195,6 +195,12 @@ export interface NewMessage {
   buttons?: ReadonlyArray<Pick<Button, 'actionId' | 'label'> & Partial<Button>>;
   /** Of a bot's MESSAGE in a direct channel: it is shown in that channel, to the person alone. */
   aboutChannelId?: string;
+  /** With `aboutChannelId`: the root of the thread in which it is shown. */
+  aboutThreadSequence?: string | number;
+  /** Of a bot's MESSAGE or EDIT: JSON with Slack's `blocks`, `attachments`, `text` and `metadata`. */
+  layout?: string;
+  /** Of a bot's MESSAGE: it begins a streamed answer. */
+  isStreaming?: boolean;
 }
 
 export interface Sent {

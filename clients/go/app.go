@@ -19,6 +19,12 @@ const registerPause = 250 * time.Millisecond
 
 const servedKey = "raftogram.serve" // a preference, whose value is the bot's ID
 
+// The person waits for the app after these types, and is told of a failure. "" is a command or a press.
+var awaitedTypes = []string{"", "element", "message_shortcut", "shortcut", "view_submission"}
+
+// Handlers are the handlers of interactions, by type, such as "element" or "view_submission".
+type Handlers map[string]func(context.Context, *Invocation) error
+
 // Command is a slash command of an [App].
 type Command struct {
 	Name        string // without a slash
@@ -32,6 +38,7 @@ type App struct {
 	// Commands replace the bot's registered commands, unless this is nil.
 	Commands []Command
 	OnPress  func(context.Context, *Invocation) error
+	On       Handlers // for all other interactions
 
 	// OnMessage gets what a [Consumer] with Inbox and Direct would. Such a consumer fails with SERVED_BY_APP.
 	OnMessage func(context.Context, *Delivery) error
@@ -123,17 +130,21 @@ func (a *App) handle(ctx context.Context, d *Delivery) error {
 		_, err := a.attempt(ctx, func() error { return a.OnMessage(ctx, d) })
 		return err
 	}
+	isAwaited := slices.Contains(awaitedTypes, d.Interaction.GetType())
+	if !isAwaited && a.On[d.Interaction.GetType()] == nil {
+		return nil
+	}
 	invocation, err := invocationOf(ctx, d)
 	if err != nil {
 		return err
 	}
 	hasFailed, err := a.attempt(ctx, func() error { return a.dispatch(ctx, invocation) })
-	if !hasFailed || err != nil {
+	if !hasFailed || !isAwaited || err != nil {
 		return err
 	}
 	_, err = a.attempt(ctx, func() error {
 		return persist(ctx, func() error {
-			_, err := invocation.answer(ctx, "failure", failureNotice, nil)
+			_, err := invocation.answer(ctx, "failure", Outgoing{Payload: []byte(failureNotice)})
 			return err
 		})
 	})
@@ -141,6 +152,15 @@ func (a *App) handle(ctx context.Context, d *Delivery) error {
 }
 
 func (a *App) dispatch(ctx context.Context, i *Invocation) error {
+	if i.Type != "" {
+		if a.On[i.Type] == nil {
+			return fmt.Errorf("the app has no handler for %s", i.Type)
+		}
+		if isFound, err := i.load(ctx); !isFound || err != nil {
+			return err
+		}
+		return a.On[i.Type](ctx, i)
+	}
 	if i.Command == "" {
 		if a.OnPress == nil {
 			return fmt.Errorf("the app has no handler for the button %q", i.ActionID)

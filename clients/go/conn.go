@@ -39,8 +39,12 @@ func policyOf(request any) policy {
 		p.isIdempotent = !lacksID(request.GetMessage())
 	case *pb.SendMessagesRequest:
 		p.isIdempotent = !slices.ContainsFunc(request.GetMessages(), lacksID)
-	case interface{ GetClientMessageId() string }: // an interaction
+	case interface{ GetClientMessageId() string }: // an interaction, or a part of a streamed answer
 		p.isIdempotent = request.GetClientMessageId() != ""
+	case interface{ GetWaitMs() uint32 }:
+		p.isSlow = request.GetWaitMs() > 0
+	case *pb.SetViewRequest:
+		p.isIdempotent = request.GetRequestId() != ""
 	case *pb.PostToHookRequest:
 		p.isIdempotent = request.GetIdempotencyKey() != ""
 	case *pb.SearchMessagesRequest, *pb.ListUnreadRequest, *pb.ReadRepliesRequest, *pb.VerifyRequest:

@@ -81,7 +81,7 @@ func (d *Delivery) ReplyInThread(ctx context.Context, payload []byte) (uint64, e
 	return d.ReplyWith(ctx, Outgoing{Payload: payload, InThread: true})
 }
 
-// ReplyWith is like [Delivery.Reply], for a reply with FileIDs, Mentioned, Buttons, InThread or AlsoInChannel. It sets
+// ReplyWith is like [Delivery.Reply], for a reply with more than a payload, such as FileIDs or a Layout. It sets
 // Channel, Author, ID and Target itself.
 func (d *Delivery) ReplyWith(ctx context.Context, reply Outgoing) (uint64, error) {
 	name := d.consumer.Name

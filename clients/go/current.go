@@ -32,7 +32,7 @@ func standing(all iter.Seq2[Message, error]) iter.Seq2[Message, error] {
 	}
 }
 
-// applyEdits gives the messages of one page the payloads, mentions and buttons of their latest edits.
+// applyEdits gives the messages of one page the payloads, mentions, buttons and layouts of their latest edits.
 func (c *Client) applyEdits(ctx context.Context, messages []Message) error {
 	request := &pb.ReadRelatedRequest{}
 	for _, message := range messages {
@@ -60,7 +60,7 @@ func (c *Client) applyEdits(ctx context.Context, messages []Message) error {
 
 func (m *Message) apply(edit *pb.StoredMessage) {
 	m.Payload, m.Mentioned, m.Editor = edit.Payload, edit.GetMentioned(), cmp.Or(edit.GetSenderId(), edit.AuthorId)
-	m.Buttons = edit.Buttons
+	m.Buttons, m.Layout, m.Streaming = edit.Buttons, edit.GetLayout(), false
 	if m.Editor == m.Author && !m.FromHook {
 		m.Editor = ""
 	}

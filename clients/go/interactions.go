@@ -59,12 +59,13 @@ func receiptOf(id string, response *pb.InteractionResponse, err error) (Receipt,
 	return Receipt{response.ChannelId, response.Sequence}, nil
 }
 
-// Invocation is a command or a press that an [App] handles. If it is handled again, the nth call of each of its methods
+// Invocation is an interaction that an [App] handles. If it is handled again, the nth call of each of its methods
 // stores nothing new.
 type Invocation struct {
 	ID      string // unique, and the same if it is handled again
 	User    string
 	Channel string // where the person was; the app may have no access there
+	Thread  uint64 // the root of the thread in which a command was typed; Answer and Say go there
 
 	Command string // without a slash; this and Text are empty for a press
 	Text    string
@@ -74,22 +75,28 @@ type Invocation struct {
 	PressedChannel string // where the pressed message is stored; it differs from Channel for a private answer
 	Sequence       uint64
 
-	delivery               *Delivery
-	answers, says, updates atomic.Uint64
+	Type    string                    // such as "element"; this and the rest are empty for a command or a press
+	Details string                    // JSON
+	Values  map[string]map[string]any // the inputs, by block id and action id: nil, a string or a []any of strings
+	View    *View
+	Message *Message // of a message shortcut
+
+	delivery                      *Delivery
+	answers, says, updates, views atomic.Uint64
 }
 
 func invocationOf(ctx context.Context, d *Delivery) (*Invocation, error) {
 	stored := d.Interaction
 	i := &Invocation{
-		ID: fmt.Sprintf("%s/%d", d.Channel, d.Sequence), User: d.Author, Channel: stored.ChannelId,
+		ID: fmt.Sprintf("%s/%d", d.Channel, d.Sequence), User: d.Author, Channel: cmp.Or(stored.ChannelId, d.Channel),
 		Command: stored.Command, Text: stored.Text, ActionID: stored.ActionId, Value: stored.Value,
-		Sequence: stored.Sequence, delivery: d,
+		Sequence: stored.Sequence, Thread: stored.GetThreadSequence(), Type: stored.GetType(), Details: stored.GetDetails(),
+		delivery: d,
 	}
-	if i.Command != "" {
-		return i, nil
+	if i.Type == "element" || i.Type == "" && i.Command == "" {
+		i.PressedChannel = stored.ChannelId
 	}
-	i.PressedChannel = stored.ChannelId
-	if stored.ChannelId != d.Channel {
+	if stored.ChannelId != d.Channel || stored.Sequence == 0 {
 		return i, nil
 	}
 	// A private answer is stored in the direct channel, but its buttons are pressed where it is shown.
@@ -98,6 +105,7 @@ func invocationOf(ctx context.Context, d *Delivery) (*Invocation, error) {
 		page, err := d.consumer.client.messenger.ReadHistory(inCluster(ctx, d.consumer.clusterID), request)
 		if found := page.GetMessages(); len(found) > 0 && found[0].Sequence == stored.Sequence {
 			i.Channel = cmp.Or(found[0].GetAboutChannelId(), i.Channel)
+			i.Thread = cmp.Or(found[0].GetAboutThreadSequence(), i.Thread)
 		}
 		if err != nil && asError(err).Code == codes.NotFound { // The channel has just gone.
 			return nil
@@ -108,14 +116,23 @@ func invocationOf(ctx context.Context, d *Delivery) (*Invocation, error) {
 
 // Answer sends a message that only the person sees.
 func (i *Invocation) Answer(ctx context.Context, text string, buttons ...*Button) (uint64, error) {
-	return i.answer(ctx, fmt.Sprint("answer ", i.answers.Add(1)), text, buttons)
+	return i.AnswerWith(ctx, Outgoing{Payload: []byte(text), Buttons: buttons})
 }
 
-func (i *Invocation) answer(ctx context.Context, step, text string, buttons []*Button) (uint64, error) {
-	message := Outgoing{Channel: i.delivery.Channel, Payload: []byte(text), Buttons: buttons}
-	if i.Channel != message.Channel {
+// AnswerWith is like [Invocation.Answer], for a message with more, such as a Layout. It sets the place and the ID.
+func (i *Invocation) AnswerWith(ctx context.Context, message Outgoing) (uint64, error) {
+	return i.answer(ctx, fmt.Sprint("answer ", i.answers.Add(1)), message)
+}
+
+func (i *Invocation) answer(ctx context.Context, step string, message Outgoing) (uint64, error) {
+	message.Channel = i.delivery.Channel
+	if i.Channel != message.Channel || i.Thread != 0 {
 		about := message
-		about.AboutChannel = i.Channel
+		if i.Channel == message.Channel {
+			about.Target, about.InThread = i.Thread, true
+		} else {
+			about.AboutChannel, about.AboutThread = i.Channel, i.Thread
+		}
 		sequence, err := i.send(ctx, step, about)
 		if err == nil || asError(err).Code != codes.PermissionDenied && asError(err).Code != codes.NotFound {
 			return sequence, err
@@ -127,17 +144,29 @@ func (i *Invocation) answer(ctx context.Context, step, text string, buttons []*B
 
 // Say sends to the channel, if the app may.
 func (i *Invocation) Say(ctx context.Context, text string, buttons ...*Button) (uint64, error) {
-	message := Outgoing{Channel: i.Channel, Payload: []byte(text), Buttons: buttons}
+	return i.SayWith(ctx, Outgoing{Payload: []byte(text), Buttons: buttons})
+}
+
+// SayWith is to [Invocation.Say] what [Invocation.AnswerWith] is to [Invocation.Answer].
+func (i *Invocation) SayWith(ctx context.Context, message Outgoing) (uint64, error) {
+	message.Channel = i.Channel
+	if i.Thread != 0 && message.Target == 0 {
+		message.Target, message.InThread = i.Thread, true
+	}
 	return i.send(ctx, fmt.Sprint("say ", i.says.Add(1)), message)
 }
 
 // Update replaces the text and the buttons of the pressed message.
 func (i *Invocation) Update(ctx context.Context, text string, buttons ...*Button) (uint64, error) {
-	if i.Command != "" {
-		return 0, invalid("Update is for presses: a command has no message").because("INVALID_FIELD")
+	return i.UpdateWith(ctx, Outgoing{Payload: []byte(text), Buttons: buttons})
+}
+
+// UpdateWith is to [Invocation.Update] what [Invocation.AnswerWith] is to [Invocation.Answer].
+func (i *Invocation) UpdateWith(ctx context.Context, edit Outgoing) (uint64, error) {
+	if i.PressedChannel == "" {
+		return 0, invalid("Update is for presses and elements: nothing else has a message of the app").because("INVALID_FIELD")
 	}
-	edit := Outgoing{Channel: i.PressedChannel, Payload: []byte(text), Buttons: buttons}
-	edit.Kind, edit.Target = KindEdit, i.Sequence
+	edit.Channel, edit.Kind, edit.Target = i.PressedChannel, KindEdit, i.Sequence
 	return i.send(ctx, fmt.Sprint("update ", i.updates.Add(1)), edit)
 }
 

@@ -52,6 +52,9 @@ type Outgoing struct {
 
 	Buttons      []*Button // of a bot's message or edit; an edit without any removes them
 	AboutChannel string    // of a bot's message in a direct channel: it is shown in that channel, to the person alone
+	AboutThread  uint64    // with AboutChannel: the root of the thread in which it is shown
+	Layout       string    // of a bot's message or edit: JSON with Slack's blocks; an edit without it removes it
+	Streaming    bool      // it begins an answer for [Client.StreamAnswer]
 }
 
 // Message is a stored message.
@@ -81,6 +84,10 @@ type Message struct {
 	Buttons      []*Button    // where Payload is the current text, those of the latest edit
 	Interaction  *Interaction // nil unless it is a command or a press
 	AboutChannel string       // of a bot's private answer: the channel in which to show it
+	AboutThread  uint64       // and the root of the thread there
+	Layout       string       // JSON; where Payload is the current text, that of the latest edit
+	Streaming    bool         // its text grows until its first edit
+	StreamEnd    bool         // this edit has the final text of a streamed answer, and does not count as editing it
 }
 
 // Text returns the payload as a string.
@@ -93,7 +100,8 @@ func messageOf(channel string, m *pb.StoredMessage) Message {
 		Target: m.GetTargetSequence(), Files: m.GetFiles(), Deleted: m.GetIsDeleted(), FromHook: m.GetIsFromHook(),
 		Sender: m.GetSenderId(), Mentioned: m.GetMentioned(), Thread: m.GetThreadSequence(),
 		ThreadOnly: m.GetIsThreadOnly(), Imported: m.GetIsImported(), Buttons: m.GetButtons(),
-		Interaction: m.GetInteraction(), AboutChannel: m.GetAboutChannelId(),
+		Interaction: m.GetInteraction(), AboutChannel: m.GetAboutChannelId(), AboutThread: m.GetAboutThreadSequence(),
+		Layout: m.GetLayout(), Streaming: m.GetIsStreaming(), StreamEnd: m.GetIsStreamEnd(),
 	}
 }
 

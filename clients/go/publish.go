@@ -86,7 +86,8 @@ func (s *sender) recover(a *attempt, r *retry, e *Error) {
 func (s *sender) holdsBack(refused *Pending) bool {
 	isPlain := func(p *Pending) bool {
 		return !p.isDone && p.request.Kind == 0 && p.request.TargetSequence == 0 && len(p.request.FileIds) == 0 &&
-			p.request.Mentioned == nil && len(p.request.Buttons) == 0 && p.request.AboutChannelId == ""
+			p.request.Mentioned == nil && len(p.request.Buttons) == 0 && p.request.AboutChannelId == "" &&
+			p.request.Layout == "" && !p.request.IsStreaming
 	}
 	return !refused.isDone && !isPlain(refused) && slices.ContainsFunc(s.waiting, isPlain)
 }

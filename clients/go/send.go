@@ -47,6 +47,7 @@ func (c *Client) send(ctx context.Context, message Outgoing, clusterID string) *
 		ClientMessageId: message.ID, Kind: message.Kind, TargetSequence: message.Target,
 		FileIds: slices.Clone(message.FileIDs), Mentioned: proto.CloneOf(message.Mentioned),
 		InThread: message.InThread, AlsoInChannel: message.AlsoInChannel, AboutChannelId: message.AboutChannel,
+		AboutThreadSequence: message.AboutThread, Layout: message.Layout, IsStreaming: message.Streaming,
 	}
 	for _, button := range message.Buttons {
 		p.request.Buttons = append(p.request.Buttons, cmp.Or(proto.CloneOf(button), &Button{}))
@@ -60,6 +61,8 @@ func (c *Client) send(ctx context.Context, message Outgoing, clusterID string) *
 	switch {
 	case slices.ContainsFunc(p.request.Buttons, isMalformedButton):
 		p.fail(invalid("the action id, the label and the value of a button must be UTF-8").because("INVALID_FIELD"))
+	case isMalformed(message.Layout):
+		p.fail(invalid("a layout must be UTF-8").because("INVALID_FIELD"))
 	case isMalformed(message.AboutChannel), isMalformed(message.Channel), isMalformed(message.Author), isMalformed(message.ID),
 		slices.ContainsFunc(message.FileIDs, isMalformed),
 		slices.ContainsFunc(message.Mentioned.GetUserIds(), isMalformed),

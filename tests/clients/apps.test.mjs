@@ -1,4 +1,4 @@
-// Buttons, commands, presses and an app's handlers.
+// Buttons, commands, presses, layouts, views, streamed answers and an app's handlers.
 // Long: it waits for apps that restart.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
@@ -9,6 +9,13 @@ import { Scene, numbered } from './lib/scene.mjs';
 const YES = { actionId: 'yes', label: 'Ja, gewiß', value: 'v1', style: 'PRIMARY' };
 const UNDO = { actionId: 'undo', label: 'Undo', value: 'v2', style: 'DANGER' };
 const PAGE_MESSAGES = 16;
+
+const plain = (text) => ({ type: 'plain_text', text });
+const DISH = { type: 'static_select', action_id: 'dish', options: [{ text: plain('Soup'), value: 'soup' }] };
+const layoutOf = (text, accessory) => ({ blocks: [{ type: 'section', block_id: 'b', text: plain(text), accessory }] });
+const modalOf = (name) => ({
+  type: 'modal', callback_id: name, title: plain(name), submit: plain('Go'), blocks: [{ type: 'input', block_id: 'b', label: plain('Dish'), element: DISH }],
+});
 
 describe('apps', () => {
   const scene = new Scene({ size: 1, extra: '  accounts: {enabled: true}' });
@@ -126,6 +133,77 @@ describe('apps', () => {
     } finally {
       await doomed.kill();
     }
+  });
+
+  scene.test('an app uses layouts, threads, modals and a Home, and streams answers through lost responses', async (driver) => {
+    const [ann, bot, channel] = [await createApp(driver), await createApp(driver), await scene.channel(['root'])];
+    const call = (who, method, request) =>
+      scene.stock.call(scene.stock.stubs.find((stub) => stub[method]), method, request, { metadata: { authorization: `Bearer ${who.token}` } });
+    const [botId, values] = [bot.subject, { b: { dish: 'soup' } }];
+    const shortcuts = [{ callbackId: 'file', name: 'File', isForMessage: true }, { callbackId: 'new', name: 'New' }];
+    await call(bot, 'SetAppFeatures', { features: { hasHome: true, shortcuts } });
+    const app = await serve(bot, bot, { menu: [{ step: 'answer', layout: layoutOf('yours', DISH) }, { step: 'say', layout: layoutOf('ours') }] }, {
+      dish: [{ step: 'update', layout: layoutOf('chosen') }, { step: 'say', text: 'ordered' }, { step: 'open', layout: modalOf('first') }],
+      first: [{ step: 'respond', text: 'UPDATE', layout: modalOf('last') }],
+      last: [{ step: 'respond', text: 'CLOSE' }, { step: 'answer', text: 'thanks' }],
+      file: [{ step: 'open', layout: modalOf('picky') }],
+      picky: [{ step: 'respond', text: 'REJECT', layout: { b: 'Sold out' } }],
+      home_opened: [{ step: 'home', layout: { type: 'home', ...layoutOf('welcome') } }, { step: 'fail' }],
+    }, { types: ['element', 'view_submission', 'message_shortcut', 'home_opened'] });
+    const shown = (request, word) => app.until(word, async () => (await call(ann, 'GetViews', request)).views.find(({ content, errors }) => (content + errors).includes(word)));
+    const submit = async (trigger, name) => call(ann, 'UseView', { viewId: (await shown({ trigger }, name)).viewId, operation: 'SUBMIT', values: JSON.stringify(values) });
+
+    // The replies to a command stay in its thread, and so do those to an element of its private answer.
+    const { channelId: direct } = await call(ann, 'RunCommand', { channelId: channel, name: `${botId}-menu`, threadSequence: 1 });
+    const [yours, ours] = [await said(app, bot, ann, direct, 'yours'), await said(app, bot, ann, channel, 'ours')];
+    assert.deepEqual([yours.about, yours.aboutThread, JSON.parse(yours.layout), ours.thread], [channel, 1, layoutOf('yours', DISH), 1]);
+    const trigger = await call(ann, 'UseElement', { channelId: direct, sequence: yours.sequence, blockId: 'b', actionId: 'dish', values: JSON.stringify(values) });
+    assert.equal((await said(app, bot, ann, channel, 'ordered')).thread, 1);
+    assert.match((await from(bot, ann, direct, { current: true }))[0].layout, /chosen/);
+    await submit(trigger, 'first');
+    await submit(trigger, 'last');
+    await said(app, bot, ann, direct, 'thanks');
+    assert.deepEqual((await call(ann, 'GetViews', { trigger })).views, []);
+    const filed = await call(ann, 'RunShortcut', { botId, callbackId: 'file', channelId: channel, sequence: 1 });
+    await submit(filed, 'picky');
+    await shown({ trigger: filed }, 'Sold out');
+
+    // No type reaches the handler of presses. The person hears of a failure only if they wait for the app.
+    await call(ann, 'OpenHome', { botId, isMessages: true });
+    await call(ann, 'OpenHome', { botId });
+    await shown({ botId }, 'welcome');
+    await call(ann, 'RunShortcut', { botId, callbackId: 'new' });
+    await call(ann, 'RunCommand', { channelId: direct, name: `${botId}-menu`, threadSequence: (await said(app, bot, ann, direct, 'thanks')).sequence });
+    const { thread } = await said(app, bot, ann, direct, 'ours');
+    assert.deepEqual((await from(bot, ann, direct)).slice(3).map((each) => [each.text.slice(0, 4), each.thread ?? 0]), [['That', 0], ['your', thread], ['ours', thread]]);
+    assert.deepEqual(invocations(app).slice(1, -1).map((each) => [each.type, each.callback ?? each.quoted, each.values ?? {}]), [
+      ['element', undefined, values], ['view_submission', 'first', values], ['view_submission', 'last', values],
+      ['message_shortcut', 'root', {}], ['view_submission', 'picky', values], ['home_opened', undefined, {}],
+    ]);
+    assert.equal(app.events.filter(({ failure }) => failure).length, 2);
+    await app.cancel();
+
+    const agent = await scene.connectByRelay(driver, { token: bot.token });
+    const begin = async () => ({ channel, sequence: await agent.send({ channel, text: 'wait', isStreaming: true }) });
+    const latest = async (current) => (await from(bot, ann, channel, { current })).at(-1);
+    const [answer, pieces] = [await begin(), numbered(40).map((word) => `${word}${'ø'.repeat(500)}`)];
+    assert.ok((await latest(true)).isStreaming);
+    agent.relay.mute();
+    const streaming = agent.start('streamAnswer', { ...answer, pieces: ['', ...pieces], layout: layoutOf('footer') });
+    await until('a piece', async () => (await call(ann, 'ReadStreams', { channelId: channel, cursors: [{ sequence: answer.sequence }] })).updates[0].text !== 'wait');
+    agent.relay.cut();
+    assert.deepEqual(await streaming.result(), { isComplete: true });
+    assert.deepEqual(await agent.call('streamAnswer', { ...answer, pieces: ['again'] }), {});
+    const { text, editor, isStreaming } = await latest(true);
+    assert.deepEqual([text, editor, isStreaming, (await latest()).isStreamEnd], [`${pieces.join('')}\nfooter`, undefined, undefined, true]);
+
+    // Whatever fails, the answer ends with the text so far.
+    for (const [fields, reason] of [[{ pieces: ['so ', 'far', 'fail'] }], [{ pieces: ['so far'], layout: { blocks: 1 } }, 'INVALID_FIELD']]) {
+      assertError(await agent.start('streamAnswer', { ...await begin(), ...fields }).error(), { reason });
+      assert.equal((await latest()).text, 'so far');
+    }
+    assertError(await agent.start('streamAnswer', { ...await begin(), pieces: numbered(20).fill('x'.repeat(16384)) }).error(), { reason: 'PAYLOAD_TOO_LARGE' });
+    assert.ok((await latest()).isStreamEnd);
   });
 
   scene.test('no consumer marks the commands of an app as read', async (driver) => {

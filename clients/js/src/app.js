@@ -1,6 +1,8 @@
-// Calls an app's handlers for its commands, the presses of its buttons and its messages.
+// Calls an app's handlers for its interactions and its messages.
 import { Status, isPassing } from '../../../web/raftogram.js';
+import { jsonOf } from './arguments.js';
 import { Consumer, fieldsOf } from './consumer.js';
+import { encoded } from './encoding.js';
 import { Lanes } from './lanes.js';
 import { isLost } from './marks.js';
 import { persist } from './waiting.js';
@@ -12,6 +14,10 @@ import { persist } from './waiting.js';
  */
 
 const FAILURE_NOTICE = 'That did not work. Please try again, or tell the people who run this app.';
+// The person waits for the app after these types, and is told of a failure. "" is a command or a press.
+const AWAITED_TYPES = ['', 'element', 'message_shortcut', 'shortcut', 'view_submission'];
+// ReadInteraction has more about these.
+const READABLE_TYPES = ['home_opened', 'message_shortcut', 'view_closed', 'view_element', 'view_submission'];
 
 /** @param {any} error */
 const isOutage = (error) => isPassing(error) && error.code !== Status.RESOURCE_EXHAUSTED;
@@ -21,16 +27,35 @@ const isOutage = (error) => isPassing(error) && error.code !== Status.RESOURCE_E
  * @param {Reader} reader
  * @param {string} directId
  * @param {NonNullable<StoredMessage['interaction']>} interaction
- * @returns {Promise<string>}
+ * @returns {Promise<[string, string | undefined]>} the channel, and the root of the thread
  */
-async function originOf(reader, directId, { channelId, sequence }) {
-  if (channelId !== directId || !Number(sequence)) return channelId;
+async function originOf(reader, directId, { channelId, sequence, threadSequence }) {
+  if (channelId !== directId || !Number(sequence)) return [channelId || directId, threadSequence];
   const { messages: [pressed] } = await persist(() => reader.call('ReadHistory', { channelId, beforeSequence: String(BigInt(sequence) + 1n), limit: 1 }))
     .catch((error) => {
       if (!isLost(error)) throw error;
       return { messages: [] };
     });
-  return (pressed?.sequence === sequence && pressed.aboutChannelId) || channelId;
+  return pressed?.sequence === sequence && pressed.aboutChannelId ? [pressed.aboutChannelId, pressed.aboutThreadSequence] : [channelId, threadSequence];
+}
+
+/**
+ * Adds `values`, `view` and `message`. Returns false if they are gone.
+ * @param {Reader} reader
+ * @param {{channelId: string, sequence: string}} trigger
+ * @param {Invocation} invocation
+ */
+async function load(reader, trigger, invocation) {
+  if (!READABLE_TYPES.includes(invocation.type)) return true;
+  const found = await persist(() => reader.call('ReadInteraction', trigger)).catch((error) => {
+    if (error.reason !== 'TARGET_NOT_FOUND') throw error;
+  });
+  if (!found) return false;
+  invocation.values = JSON.parse(found.values || '{}');
+  delete invocation.values[''];
+  if (found.view?.viewId) invocation.view = found.view;
+  if (Number(found.message?.sequence)) invocation.message = encoded(found.message, 'text');
+  return true;
 }
 
 /**
@@ -41,8 +66,12 @@ async function originOf(reader, directId, { channelId, sequence }) {
  * @returns {Promise<[Invocation, () => Promise<unknown>]>} and the function that tells the person of a failure
  */
 async function invocationOf(reader, directId, message, interaction) {
-  const channelId = await originOf(reader, directId, interaction);
-  const counts = { answer: 0, say: 0, update: 0 };
+  const [channelId, threadSequence] = await originOf(reader, directId, interaction);
+  const inThread = threadSequence && { targetSequence: threadSequence, inThread: true };
+  const { type = '', command } = interaction;
+  const details = JSON.parse(interaction.details || '{}');
+  const isPress = type ? type === 'element' : !command;
+  const counts = { answer: 0, say: 0, update: 0, view: 0 };
   let previous = Promise.resolve('');
   /** @param {string} step */
   const idOf = (step) => { // Digests may complete in any order, and messages must keep theirs.
@@ -58,11 +87,18 @@ async function invocationOf(reader, directId, message, interaction) {
   /** @param {string} step @param {any} content @param {import('./index.js').CallOptions} [options] */
   const answer = (step, content, options) => {
     const fields = { ...fieldsOf(content), channelId: directId };
-    if (channelId === directId) return send(step, fields, options);
-    return send(step, { ...fields, aboutChannelId: channelId }, options).catch((error) => {
+    const place = channelId === directId ? inThread : { aboutChannelId: channelId, aboutThreadSequence: threadSequence };
+    if (!place) return send(step, fields, options);
+    return send(step, { ...fields, ...place }, options).catch((error) => {
       if (error.code !== Status.PERMISSION_DENIED && error.code !== Status.NOT_FOUND) throw error;
       return send(step, fields, options); // The app is too late for that channel, and the person still gets the answer.
     });
+  };
+  /** @param {any} operation @param {import('./index.js').Json} [content] @param {import('./index.js').CallOptions} [options] */
+  const setView = async (operation, content, options) => {
+    const request = { operation, trigger: { channelId: directId, sequence: message.sequence }, requestId: await idOf(`view ${++counts.view}`) };
+    reader.clusterId();
+    return (await reader.client.call('SetView', { ...request, [operation === 'REJECT' ? 'errors' : 'content']: jsonOf(content) }, options)).view;
   };
   /** @type {Invocation} */
   const invocation = {
@@ -70,11 +106,17 @@ async function invocationOf(reader, directId, message, interaction) {
     id: `${directId}/${message.sequence}`,
     userId: message.authorId,
     channelId,
-    pressedChannelId: interaction.command ? '' : interaction.channelId,
+    threadSequence,
+    type,
+    details,
+    values: details.values ?? {},
+    pressedChannelId: isPress ? interaction.channelId : '',
+    openModal: (view, options) => setView('OPEN', view, options),
+    respond: setView,
     answer: async (content, options) => answer(`answer ${++counts.answer}`, content, options),
-    say: (content, options) => send(`say ${++counts.say}`, { ...fieldsOf(content), channelId }, options),
+    say: (content, options) => send(`say ${++counts.say}`, { ...inThread, ...fieldsOf(content), channelId }, options),
     async update(content, options) {
-      if (interaction.command) throw new TypeError('update() is for presses: a command has no message');
+      if (!isPress) throw new TypeError('update() is for presses and elements: nothing else has a message of the app');
       const target = { channelId: interaction.channelId, kind: 'EDIT', targetSequence: interaction.sequence };
       return send(`update ${++counts.update}`, { ...fieldsOf(content), ...target }, options);
     },
@@ -86,7 +128,7 @@ async function invocationOf(reader, directId, message, interaction) {
  * @param {import('./consumer.js').Host} host
  * @param {import('./index.js').App} app
  */
-export async function serve(host, { commands, onPress, onMessage, onError = (error) => console.error(error), timeoutMs, signal }) {
+export async function serve(host, { commands, on = {}, onPress, onMessage, onError = (error) => console.error(error), timeoutMs, signal }) {
   const runs = new Map(Object.entries(commands ?? {}).map(([name, { run }]) => [name, run]));
   for (const [name, run] of runs) if (typeof run !== 'function') throw new TypeError(`the command ${name} needs a function in run`);
   /** @type {Reader} */
@@ -129,9 +171,15 @@ export async function serve(host, { commands, onPress, onMessage, onError = (err
   async function handle(directId, message) {
     const { interaction } = message;
     if (!interaction) return !onMessage || attempt(onMessage, reader.delivery({ channelId: directId }, message));
-    const { command, actionId } = interaction;
-    const missing = () => { throw new Error(`the app has no handler for ${command ? `/${command}` : `the button ${actionId}`}`); };
-    return attempt((command ? runs.get(command) : onPress) ?? missing, ...await invocationOf(reader, directId, message, interaction));
+    const { command, actionId, type = '' } = interaction;
+    const [handler, what] = type ? [on[type], type] : command ? [runs.get(command), `/${command}`] : [onPress, `the button ${actionId}`];
+    const isAwaited = AWAITED_TYPES.includes(type);
+    if (!handler && !isAwaited) return true;
+    const [invocation, notify] = await invocationOf(reader, directId, message, interaction);
+    return attempt(async () => {
+      if (!handler) throw new Error(`the app has no handler for ${what}`);
+      if (await load(reader, { channelId: directId, sequence: message.sequence }, invocation)) await handler(invocation);
+    }, invocation, isAwaited ? notify : undefined);
   }
 
   const consumer = new Consumer(host, { inbox: true, direct: true, timeoutMs, signal }, async (opened) => {

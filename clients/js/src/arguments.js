@@ -14,3 +14,6 @@ export function checked(options, usage) {
 
 /** @param {string | string[]} ids */
 export const listOf = (ids) => (typeof ids === 'string' ? [ids] : ids);
+
+/** @param {import('./index.js').Json | undefined} value */
+export const jsonOf = (value) => (value && typeof value === 'object' ? JSON.stringify(value) : value);

@@ -1,8 +1,9 @@
 // The package's client: web/raftogram.js, plus what programs need and the web UI does not.
 import { Client as Core, newClientMessageId } from '../../../web/raftogram.js';
 import { AddressPolicy, urlOf } from './addresses.js';
+import { streamAnswer } from './answer.js';
 import { serve } from './app.js';
-import { checked, listOf } from './arguments.js';
+import { checked, jsonOf, listOf } from './arguments.js';
 import { Consumer } from './consumer.js';
 import { stands, withEdits } from './current.js';
 import { typed } from './errors.js';
@@ -116,10 +117,12 @@ export class Client extends Core {
     }
   }
 
-  /** @type {Core['send']} */
+  /** @type {import('./index.js').Client['send']} */
   send(message, ...rest) {
     if (this.#transfers === 0) this.#seeker?.consider(); // a move would restart them
-    return super.send(message, ...rest).catch(throwTyped);
+    // The core calls toJSON(), and rejects the send if that throws.
+    const fields = message?.layout ? { ...message, layout: { toJSON: () => jsonOf(message.layout) } } : message;
+    return super.send(/** @type {any} */ (fields), ...rest).catch(throwTyped);
   }
 
   /** @type {Core['upload']} */
@@ -171,6 +174,16 @@ export class Client extends Core {
   async pressButton(channelId, sequence, actionId, given = {}) {
     const { clientMessageId, ...options } = checked(given, 'pressButton(channelId, sequence, actionId, {timeoutMs})');
     return this.call('PressButton', { channelId, sequence: String(sequence), actionId, clientMessageId: clientMessageId || newClientMessageId() }, options);
+  }
+
+  /** @type {import('./index.js').Client['streamAnswer']} */
+  async streamAnswer(channelId, sequence, pieces, options = {}) {
+    return streamAnswer(this, { channelId, sequence: String(sequence) }, pieces, checked(options, 'streamAnswer(channelId, sequence, pieces, {layout})'));
+  }
+
+  /** @type {import('./index.js').Client['publishHome']} */
+  async publishHome(userId, view, options) {
+    return (await this.call('SetView', { operation: 'PUBLISH', userId, content: jsonOf(view), requestId: newClientMessageId() }, options)).view;
   }
 
   /** @type {import('./index.js').Client['history']} */

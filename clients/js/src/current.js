@@ -7,7 +7,7 @@ import { encoded } from './encoding.js';
 export const stands = ({ kind, isDeleted }) => kind === 'MESSAGE' && !isDeleted;
 
 /**
- * Returns the messages of one page with the payloads, mentions and buttons of their latest edits.
+ * Returns the messages of one page with the payloads, mentions, buttons and layouts of their latest edits.
  * @param {(method: string, params: object) => Promise<any>} call
  * @param {string} channelId
  * @param {CurrentMessage[]} messages with `payload`
@@ -33,6 +33,7 @@ function edited(message, edit) {
   else delete current.buttons;
   if (edit.layout) current.layout = edit.layout;
   else delete current.layout;
+  delete current.isStreaming;
   const editorId = edit.senderId ?? edit.authorId;
   if (editorId !== message.authorId || message.isFromHook) current.editorId = editorId;
   // The message may have been deleted after its page was read.

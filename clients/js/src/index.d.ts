@@ -7,7 +7,7 @@ export {
 export type {
   AccountMethods, Address, Button, CallOptions, Channel, ChannelChange, ChannelMember, ChannelWatch,
   ChannelWatchHandlers, ConversationMethods, Events, Hook, HookMethods, Interaction, LoginResult, MessageKind, Methods,
-  NewFile, NewMessage, PagedMethods, Presence, Retention, SearchHit, SearchPage, SearchParams, Sent, Signal, StoredFile,
+  NewFile, PagedMethods, Presence, Retention, SearchHit, SearchPage, SearchParams, Sent, Signal, StoredFile,
   StoredMessage, SubscribeOptions, Subscription, SubscriptionHandlers, Token, TransferOptions, UnreadRow, User,
 } from '../../../web/raftogram.js';
 
@@ -101,6 +101,19 @@ export interface ConsumeOptions {
   signal?: AbortSignal;
 }
 
+/** An object, or its JSON text. */
+export type Json = string | object;
+export type Pieces = AsyncIterable<string> | Iterable<string>;
+export type View = core.Methods['SetView'][1]['view'];
+
+export interface NewMessage extends Omit<core.NewMessage, 'layout'> {
+  /** Of a bot's MESSAGE or EDIT: Slack's `blocks`, `attachments`, `text` and `metadata`. An edit without it removes it. */
+  layout?: Json;
+}
+
+/** The blocks of `layout` follow the text. `timeoutMs` is for each call. */
+export type AnswerOptions = Pick<NewMessage, 'layout' | 'mentioned'> & Omit<core.CallOptions, 'retry'>;
+
 export interface CurrentMessage extends core.StoredMessage {
   /** Present if the message has its current text, and the author has not written that. */
   editorId?: string;
@@ -116,7 +129,7 @@ export interface Delivery extends CurrentMessage {
   /** Why it is in the inbox. Absent for other consumers, and if only `direct` has brought it. */
   reason?: 'MENTION' | 'EVERYONE' | 'REPLY';
   /** Stores the nth reply to a message only once, even if the message is delivered again. */
-  reply(content: string | Uint8Array | Omit<core.NewMessage, 'channelId' | 'clientMessageId'>, options?: Omit<core.CallOptions, 'retry'>): Promise<core.Sent>;
+  reply(content: string | Uint8Array | Omit<NewMessage, 'channelId' | 'clientMessageId'>, options?: Omit<core.CallOptions, 'retry'>): Promise<core.Sent>;
   /** Needed only before leaving the loop: asking for the next message finishes this one. */
   ack(): void;
 }
@@ -126,15 +139,25 @@ export interface Consumer extends AsyncIterable<Delivery> {
   close(): Promise<void>;
 }
 
-export type Content = string | Uint8Array | Omit<core.NewMessage, 'channelId' | 'clientMessageId' | 'aboutChannelId'>;
+export type Content = string | Uint8Array | Omit<NewMessage, 'channelId' | 'clientMessageId' | 'aboutChannelId'>;
 
-/** A command or a press. If it is handled again, the nth call of each of its methods stores nothing new. */
+/** A command, a press or another interaction. If it is handled again, the nth call of each of its methods stores nothing new. */
 export interface Invocation {
   /** Unique, and the same if it is handled again. */
   id: string;
   userId: string;
-  /** Where the person was. The app may have no access there. */
+  /** Where the person was. The app may have no access there. For a view or a global shortcut, the direct channel. */
   channelId: string;
+  /** The root of the thread in which a command was typed. `answer` and `say` go there. */
+  threadSequence?: string;
+  /** Such as "element" or "view_submission". Empty for a command or a press. */
+  type: string;
+  details: Record<string, any>;
+  /** The inputs of a view or a layout, by block id and action id. */
+  values: Record<string, Record<string, string | string[] | null>>;
+  view?: View;
+  /** Of a message shortcut. */
+  message?: core.StoredMessage;
   /** Without a slash. This and `text` are empty for a press. */
   command: string;
   text: string;
@@ -148,14 +171,20 @@ export interface Invocation {
   answer(content: Content, options?: Omit<core.CallOptions, 'retry'>): Promise<core.Sent>;
   /** Sends to the channel, if the app may. */
   say(content: Content, options?: Omit<core.CallOptions, 'retry'>): Promise<core.Sent>;
-  /** Replaces the text and the buttons of the pressed message. Without `buttons`, it then has none. */
+  /** Replaces the text, the buttons and the layout of the pressed message. */
   update(content: Content, options?: Omit<core.CallOptions, 'retry'>): Promise<core.Sent>;
+  /** Works once, within 30 s of the interaction. */
+  openModal(view: Json, options?: core.CallOptions): Promise<View>;
+  /** Changes the view that was used. A submitted modal stays open until then. REJECT takes errors by block id, UPDATE and PUSH a view. */
+  respond(operation: 'CLOSE' | 'CLEAR' | 'REJECT' | 'UPDATE' | 'PUSH', content?: Json, options?: core.CallOptions): Promise<View | undefined>;
 }
 
 export interface App {
   /** By name, without a slash. If it is given, it replaces the bot's registered commands. */
   commands?: Record<string, { hint?: string; description?: string; run(command: Invocation): unknown }>;
   onPress?(press: Invocation): unknown;
+  /** The handlers of all other interactions, by type. */
+  on?: Record<string, (interaction: Invocation) => unknown>;
   /** Gets what a consumer with `inbox` and `direct` would. Such a consumer fails with SERVED_BY_APP. */
   onMessage?(message: Delivery): unknown;
   /** Is told when a handler has thrown. If it throws too, the app ends. Default: console.error(). */
@@ -190,6 +219,14 @@ export interface HistoryOptions extends core.CallOptions {
 export interface Client extends core.Client {
   subscribe(channelId: string, options?: StreamOptions): MessageStream;
   subscribe(channelId: string, options?: core.SubscribeOptions, handlers?: core.SubscriptionHandlers): core.Subscription;
+  send(message: NewMessage, options?: Omit<core.CallOptions, 'retry'>): Promise<core.Sent>;
+  /**
+   * Replaces the text of a message that was sent with `isStreaming` with the pieces as they come, each once, and then ends it.
+   * After an error it ends with the text so far. Resolves to false if it had ended already, or was deleted.
+   */
+  streamAnswer(channelId: string, sequence: string | number | bigint, pieces: Pieces, options?: AnswerOptions): Promise<boolean>;
+  /** Replaces a person's Home of this app. */
+  publishHome(userId: string, view: Json, options?: core.CallOptions): Promise<View>;
   consume(options?: ConsumeOptions): Consumer;
   /** Handles the bot's commands and presses, at least once each, until the client is closed or `signal` aborts. */
   serve(app: App): Promise<void>;

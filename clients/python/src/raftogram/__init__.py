@@ -20,6 +20,7 @@ from raftogram._feed import AsyncFeed
 from raftogram._messages import Kind, Message, Reason, SearchHit, SearchPage
 from raftogram._subscription import AsyncSubscription
 from raftogram._tls import TLS
+from raftogram.v1.apps_pb2 import View
 from raftogram.v1.messaging_pb2 import Button, Channel, ChannelMember, File, Interaction, Mentioned, Retention
 
 __all__ = [
@@ -59,4 +60,5 @@ __all__ = [
     "SearchPage",
     "Subscription",
     "UnauthenticatedError",
+    "View",
 ]

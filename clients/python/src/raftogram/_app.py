@@ -1,29 +1,40 @@
-"""Calls an app's handlers for its commands, the presses of its buttons and its messages."""
+"""Calls an app's handlers for its interactions and its messages."""
 
 import asyncio
+import builtins
 import collections
 import contextlib
+import copy
+import json
 from collections.abc import Awaitable, Callable, Iterable
-from typing import Any, Generic, TypeVar
+from typing import Any, Generic, Literal, TypeVar
 
+from google.protobuf.message import Message as Proto
 from grpc import StatusCode
 
-from raftogram._calls import MESSENGER, call
-from raftogram._cluster import DISCOVER, Cluster
+from raftogram._calls import APPS, MESSENGER, call
+from raftogram._cluster import DISCOVER, Cluster, P
 from raftogram._consumer import AsyncDelivery, BaseDelivery, Intake, reply_id
 from raftogram._consumer_lanes import Lanes
 from raftogram._errors import ClosedError, DeadlineExceededError, Error, NotFoundError
 from raftogram._marks import Marks
-from raftogram._messages import Kind, Message
+from raftogram._messages import Json, Kind, Message, json_of, to_message
 from raftogram._retry import log
 from raftogram._sender import Sender
 from raftogram._session import Session
+from raftogram.v1 import apps_pb2
 from raftogram.v1 import messaging_pb2 as pb
 from raftogram.v1.cluster_pb2 import DiscoverRequest, DiscoverResponse
 
 _FAILURE_NOTICE = "That did not work. Please try again, or tell the people who run this app."
 _PASSING = (StatusCode.DEADLINE_EXCEEDED, StatusCode.UNAVAILABLE, StatusCode.ABORTED)
 _REGISTER_PAUSE_S = 0.25
+# The person waits for the app after these types, and is told of a failure. "" is a command or a press.
+_AWAITED_TYPES = ("", "element", "message_shortcut", "shortcut", "view_submission")
+# ReadInteraction has more about these.
+_READABLE_TYPES = ("home_opened", "message_shortcut", "view_closed", "view_element", "view_submission")
+
+Response = Literal["CLOSE", "CLEAR", "REJECT", "UPDATE", "PUSH"]
 
 V = TypeVar("V", bound="BaseInvocation")
 D = TypeVar("D", bound=BaseDelivery)
@@ -31,17 +42,24 @@ R = TypeVar("R")
 
 
 class BaseInvocation:
-    def __init__(self, message: Message, stored: pb.Interaction, origin: str, marks: Marks, sender: Sender) -> None:
+    def __init__(
+        self, message: Message, stored: pb.Interaction, origin: tuple[str, int], marks: Marks, sender: Sender
+    ) -> None:
         self.id = f"{message.channel_id}/{message.sequence}"  # unique, and the same if it is handled again
         self.user_id = message.author_id
-        self.channel_id = origin  # where the person was; the app may have no access there
+        self.channel_id, self.thread_sequence = origin  # where the person was; the app may have no access there
         self.command = stored.command  # without a slash; this and `text` are empty for a press
         self.text = stored.text
         self.action_id = stored.action_id  # this and the next three are empty for a command
         self.value = stored.value
         # Where the pressed message is stored. It differs from `channel_id` for a private answer.
-        self.pressed_channel_id = "" if stored.command else stored.channel_id
+        self.pressed_channel_id = "" if stored.command or stored.type not in ("", "element") else stored.channel_id
         self.sequence = stored.sequence
+        self.type = stored.type  # such as "element"; this and the rest are empty for a command or a press
+        self.details: dict[str, Any] = json.loads(stored.details or "{}")
+        self.values: dict[str, dict[str, Any]] = self.details.get("values", {})  # by block id and action id
+        self.view: apps_pb2.View | None = None
+        self.message: Message | None = None  # of a message shortcut
         self._message = message
         self._marks = marks
         self._sender = sender
@@ -51,42 +69,73 @@ class BaseInvocation:
         self._counts[method] += 1
         return f"{method} {self._counts[method]}"
 
-    async def _answer(self, step: str, text: str, buttons: Iterable[pb.Button], timeout: float | None) -> int:
-        direct_id, buttons = self._message.channel_id, list(buttons)
-        if self.channel_id != direct_id:
-            try:
-                return await self._send(step, direct_id, text, buttons, timeout, about=self.channel_id)
-            except Error as error:
-                # If the app is too late for that channel, the person still gets the answer.
-                if error.code not in (StatusCode.PERMISSION_DENIED, StatusCode.NOT_FOUND):
-                    raise
-        return await self._send(step, direct_id, text, buttons, timeout)
+    def _id_of(self, step: str) -> str:
+        return reply_id(self._marks.reader_id, self._message.channel_id, self._message.sequence, step)
 
-    async def _say(self, text: str, buttons: Iterable[pb.Button], timeout: float | None) -> int:
-        return await self._send(self._step("say"), self.channel_id, text, buttons, timeout)
+    def _request(
+        self, step: str, text: str, buttons: Iterable[pb.Button] = (), layout: Json = "", is_streaming: bool = False
+    ) -> pb.SendMessageRequest:
+        """A message to the direct channel."""
+        return self._sender.request(
+            self._message.channel_id, text, "", self._id_of(step), Kind.MESSAGE, 0, (),
+            None, False, False, buttons, "", layout, is_streaming,
+        )  # fmt: skip
 
-    async def _update(self, text: str, buttons: Iterable[pb.Button], timeout: float | None) -> int:
-        if self.command:
-            raise TypeError("update() is for presses: a command has no message")
-        step = self._step("update")
-        return await self._send(step, self.pressed_channel_id, text, buttons, timeout, edited=self.sequence)
+    async def _answer(self, request: pb.SendMessageRequest, timeout: float | None) -> int:
+        placed = copy.deepcopy(request)
+        try:
+            if self.channel_id == request.channel_id:
+                return await self._say(placed, timeout)
+            placed.about_channel_id, placed.about_thread_sequence = self.channel_id, self.thread_sequence
+            return await self._send(placed, timeout)
+        except Error as error:
+            # If the app is too late for that channel, the person still gets the answer.
+            if placed == request or error.code not in (StatusCode.PERMISSION_DENIED, StatusCode.NOT_FOUND):
+                raise
+        return await self._send(request, timeout)
 
-    async def _send(
-        self,
-        step: str,
-        channel_id: str,
-        text: str,
-        buttons: Iterable[pb.Button],
-        timeout: float | None,
-        *,
-        about: str = "",
-        edited: int = 0,
-    ) -> int:
-        message_id = reply_id(self._marks.reader_id, self._message.channel_id, self._message.sequence, step)
-        kind = Kind.EDIT if edited else Kind.MESSAGE
-        request = self._sender.request(
-            channel_id, text, "", message_id, kind, edited, (), None, False, False, buttons, about
+    async def _say(self, request: pb.SendMessageRequest, timeout: float | None) -> int:
+        request.channel_id = self.channel_id
+        request.target_sequence, request.in_thread = self.thread_sequence, self.thread_sequence > 0
+        return await self._send(request, timeout)
+
+    async def _update(self, request: pb.SendMessageRequest, timeout: float | None) -> int:
+        if not self.pressed_channel_id:
+            raise TypeError("update() is for presses and elements: nothing else has a message of the app")
+        request.channel_id, request.kind, request.target_sequence = self.pressed_channel_id, pb.EDIT, self.sequence
+        return await self._send(request, timeout)
+
+    async def _set_view(self, operation: str, content: Json, timeout: float | None) -> apps_pb2.View:
+        request = apps_pb2.SetViewRequest(
+            operation=apps_pb2.SetViewRequest.Operation.Value(operation),
+            trigger=pb.InteractionResponse(channel_id=self._message.channel_id, sequence=self._message.sequence),
+            request_id=self._id_of(self._step("view")),
         )
+        setattr(request, "errors" if operation == "REJECT" else "content", json_of(content))
+        timeout = self._sender._timeout if timeout is None else timeout
+        return (await self._call("SetView", request, apps_pb2.SetViewResponse, timeout)).view
+
+    async def _load(self) -> bool:
+        """Sets `values`, `view` and `message`. Returns False if they are gone."""
+        if self.type not in _READABLE_TYPES:
+            return True
+        request = apps_pb2.ReadInteractionRequest(channel_id=self._message.channel_id, sequence=self._message.sequence)
+        try:
+            found = await self._call("ReadInteraction", request, apps_pb2.ReadInteractionResponse, None)
+        except NotFoundError as error:
+            if error.reason != "TARGET_NOT_FOUND":
+                raise
+            return False
+        self.values = json.loads(found.values or "{}")
+        self.values.pop("", None)
+        self.view = found.view if found.HasField("view") else None
+        self.message = to_message(self.channel_id, found.message) if found.HasField("message") else None
+        return True
+
+    async def _call(self, method: str, request: Proto, response: builtins.type[P], timeout: float | None) -> P:
+        return await call(self._sender._cluster, APPS + method, request, response, timeout, self._marks.cluster_id)
+
+    async def _send(self, request: pb.SendMessageRequest, timeout: float | None) -> int:
         loop = asyncio.get_running_loop()
         future: asyncio.Future[int] = loop.create_future()
         self._sender.add(loop, future, request, timeout, self._marks.cluster_id)
@@ -94,24 +143,45 @@ class BaseInvocation:
 
 
 class AsyncInvocation(BaseInvocation):
-    """A command or a press. If it is handled again, the nth call of each of its methods stores nothing new."""
+    """An interaction. If it is handled again, the nth call of each of its methods stores nothing new."""
 
-    async def answer(self, text: str, *, buttons: Iterable[pb.Button] = (), timeout: float | None = None) -> int:
+    async def answer(
+        self, text: str = "", *, buttons: Iterable[pb.Button] = (), layout: Json = "", timeout: float | None = None
+    ) -> int:
         """Sends a message that only the person sees."""
-        return await self._answer(self._step("answer"), text, buttons, timeout)
+        return await self._answer(self._request(self._step("answer"), text, buttons, layout), timeout)
 
-    async def say(self, text: str, *, buttons: Iterable[pb.Button] = (), timeout: float | None = None) -> int:
+    async def say(
+        self,
+        text: str = "",
+        *,
+        buttons: Iterable[pb.Button] = (),
+        layout: Json = "",
+        is_streaming: bool = False,
+        timeout: float | None = None,
+    ) -> int:
         """Sends to the channel, if the app may."""
-        return await self._say(text, buttons, timeout)
+        return await self._say(self._request(self._step("say"), text, buttons, layout, is_streaming), timeout)
 
-    async def update(self, text: str, *, buttons: Iterable[pb.Button] = (), timeout: float | None = None) -> int:
-        """Replaces the text and the buttons of the pressed message."""
-        return await self._update(text, buttons, timeout)
+    async def update(
+        self, text: str = "", *, buttons: Iterable[pb.Button] = (), layout: Json = "", timeout: float | None = None
+    ) -> int:
+        """Replaces the text, the buttons and the layout of the pressed message."""
+        return await self._update(self._request(self._step("update"), text, buttons, layout), timeout)
+
+    async def open_modal(self, view: Json, *, timeout: float | None = None) -> apps_pb2.View:
+        """Works once, within 30 s of the interaction."""
+        return await self._set_view("OPEN", view, timeout)
+
+    async def respond(self, operation: Response, content: Json = "", *, timeout: float | None = None) -> apps_pb2.View:
+        """Changes the view that was used. REJECT takes errors by block id, and UPDATE and PUSH a view."""
+        return await self._set_view(operation, content, timeout)
 
 
 class BaseApp(Generic[V, D, R]):
     def __init__(self) -> None:
         self._commands: dict[str, tuple[pb.Command, Callable[[V], R]]] = {}
+        self._on: dict[str, Callable[[V], R]] = {}
         self._on_press: Callable[[V], R] | None = None
         self._on_message: Callable[[D], R] | None = None
         self._on_error: Callable[[Exception], object] = lambda error: log.error("a handler has failed", exc_info=error)
@@ -123,6 +193,15 @@ class BaseApp(Generic[V, D, R]):
 
         def register(handler: Callable[[V], R]) -> Callable[[V], R]:
             self._commands[name] = pb.Command(name=name, hint=hint, description=description), handler
+            return handler
+
+        return register
+
+    def on(self, interaction_type: str) -> Callable[[Callable[[V], R]], Callable[[V], R]]:
+        """Decorates the handler of a type of interactions, such as "element" or "view_submission"."""
+
+        def register(handler: Callable[[V], R]) -> Callable[[V], R]:
+            self._on[interaction_type] = handler
             return handler
 
         return register
@@ -185,6 +264,8 @@ class AppServer(Generic[V, D, R]):
             await _register(cluster, request, timeout)
         self._intake = Intake(cluster, session.consumers, None, "", True, True, False, timeout, self._create_lanes)
         await self._intake.__aenter__()
+        if not hasattr(self, "_lanes"):  # The client was closed meanwhile.
+            return
         raised: BaseException | None = None
         tasks = [cluster.spawn(self._read_inbox()), cluster.spawn(self._lanes.run(self._handle))]
         try:
@@ -219,34 +300,42 @@ class AppServer(Generic[V, D, R]):
             if app._on_message is not None:
                 await self._attempt(self._start(app._on_message, self._delivery(message, self._intake, sender)))
             return
+        is_awaited = stored.type in _AWAITED_TYPES
+        if not is_awaited and stored.type not in app._on:
+            return
         invocation = self._invocation(message, stored, await self._origin(message, stored), self._intake.marks, sender)
-        if not await self._attempt(self._dispatch(invocation)):
+        if not await self._attempt(self._dispatch(invocation)) and is_awaited:
             await self._attempt(self._tell_of_failure(invocation))
 
-    async def _origin(self, message: Message, stored: pb.Interaction) -> str:
+    async def _origin(self, message: Message, stored: pb.Interaction) -> tuple[str, int]:
         """A private answer is stored in the direct channel, but its buttons are pressed where it is shown."""
         if stored.channel_id != message.channel_id or not stored.sequence:
-            return stored.channel_id
+            return stored.channel_id or message.channel_id, stored.thread_sequence
         request = pb.ReadHistoryRequest(channel_id=stored.channel_id, before_sequence=stored.sequence + 1, limit=1)
         path, cluster_id = MESSENGER + "ReadHistory", self._intake.marks.cluster_id
         with contextlib.suppress(NotFoundError):  # The channel has just gone.
             page = await call(self._session.cluster, path, request, pb.ReadHistoryResponse, None, cluster_id)
-            if page.messages and page.messages[0].sequence == stored.sequence:
-                return page.messages[0].about_channel_id or stored.channel_id
-        return stored.channel_id
+            if page.messages and page.messages[0].sequence == stored.sequence and page.messages[0].about_channel_id:
+                return page.messages[0].about_channel_id, page.messages[0].about_thread_sequence
+        return stored.channel_id, stored.thread_sequence
 
     async def _dispatch(self, invocation: V) -> None:
         name, app = invocation.command, self._app
-        handler = app._commands[name][1] if name in app._commands else None if name else app._on_press
+        if invocation.type:
+            handler, what = app._on.get(invocation.type), invocation.type
+        elif name:
+            handler, what = app._commands[name][1] if name in app._commands else None, f"/{name}"
+        else:
+            handler, what = app._on_press, f"the button {invocation.action_id!r}"
         if handler is None:
-            what = f"/{name}" if name else f"the button {invocation.action_id!r}"
             raise LookupError(f"the app has no handler for {what}")
-        await self._start(handler, invocation)
+        if await invocation._load():
+            await self._start(handler, invocation)
 
     async def _tell_of_failure(self, invocation: V) -> None:
         while True:  # An app outlasts any outage.
             with contextlib.suppress(DeadlineExceededError):
-                await invocation._answer("failure", _FAILURE_NOTICE, (), None)
+                await invocation._answer(invocation._request("failure", _FAILURE_NOTICE), None)
                 return
 
     async def _attempt(self, work: Awaitable[object]) -> bool:

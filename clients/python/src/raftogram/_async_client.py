@@ -10,22 +10,23 @@ import os
 import pathlib
 import secrets
 import weakref
-from collections.abc import AsyncGenerator, Callable, Iterable
+from collections.abc import AsyncGenerator, AsyncIterable, Callable, Iterable
 from typing import IO, Any, Self, cast
 
 import grpc
 from google.protobuf.message import Message as Proto
 
 from raftogram import _files, _process
+from raftogram._answer import Answer
 from raftogram._app import AppServer, AsyncApp, AsyncInvocation
-from raftogram._calls import MESSENGER, call
+from raftogram._calls import APPS, MESSENGER, call
 from raftogram._cluster import Cluster, P, Settings
 from raftogram._consumer import AsyncConsumer, AsyncDelivery, Intake, close_timeout
 from raftogram._consumer_sources import Gap
 from raftogram._current import apply_edits, stands
 from raftogram._errors import Error, of_reader
 from raftogram._feed import AsyncFeed
-from raftogram._messages import Kind, Message, SearchHit, SearchPage, to_message
+from raftogram._messages import Json, Kind, Message, SearchHit, SearchPage, json_of, to_message
 from raftogram._sender import Mentions
 from raftogram._session import Session
 from raftogram._stubs import StubChannel
@@ -33,7 +34,7 @@ from raftogram._subscription import AsyncSubscription, ChannelStream
 from raftogram._tls import TLS, load_credentials
 from raftogram._token import TokenFunction, Tokens
 from raftogram.phalanx import kv_pb2
-from raftogram.v1 import cluster_pb2
+from raftogram.v1 import apps_pb2, cluster_pb2
 from raftogram.v1 import messaging_pb2 as pb
 
 _PAGE_ITEMS = 1000
@@ -106,6 +107,8 @@ class AsyncClient:
         also_in_channel: bool = False,
         buttons: Iterable[pb.Button] = (),
         about_channel_id: str = "",
+        layout: Json = "",
+        is_streaming: bool = False,
         timeout: float | None = None,
     ) -> int:
         """Stores a message once, and returns its sequence. Concurrent sends are batched, and keep their order."""
@@ -115,7 +118,7 @@ class AsyncClient:
         future: asyncio.Future[int] = loop.create_future()
         request = session.sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
-            mentioned, in_thread, also_in_channel, buttons, about_channel_id,
+            mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming,
         )  # fmt: skip
         session.sender.add(loop, future, request, timeout)
         return await future
@@ -135,6 +138,8 @@ class AsyncClient:
         also_in_channel: bool = False,
         buttons: Iterable[pb.Button] = (),
         about_channel_id: str = "",
+        layout: Json = "",
+        is_streaming: bool = False,
         timeout: float | None = None,
     ) -> asyncio.Future[int]:
         """Queues a message, and returns a future of its sequence. It waits only if the queue is full."""
@@ -144,7 +149,7 @@ class AsyncClient:
         future: asyncio.Future[int] = loop.create_future()
         request = session.sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
-            mentioned, in_thread, also_in_channel, buttons, about_channel_id,
+            mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming,
         )  # fmt: skip
         if not session.sender.add(loop, future, request, timeout):
             try:
@@ -302,6 +307,38 @@ class AsyncClient:
         request = pb.PressButtonRequest(channel_id=channel_id, sequence=sequence, action_id=action_id)
         request.client_message_id = client_message_id or secrets.token_urlsafe(16)
         return await self._call("PressButton", request, pb.InteractionResponse, timeout)
+
+    async def stream_answer(
+        self,
+        channel_id: str,
+        sequence: int,
+        pieces: AsyncIterable[str],
+        *,
+        layout: Json = "",
+        mentioned: Mentions = None,
+        timeout: float | None = None,
+    ) -> bool:
+        """Replaces the text of a message that was sent with `is_streaming` with the pieces as they come, and ends it.
+
+        After an error it ends with the text so far. Returns False if it had ended already, or was deleted. The blocks
+        of `layout` follow the text. `timeout` is for each call.
+        """
+        answer = Answer(self._cluster, channel_id, sequence, mentioned, self._timeout_or_default(timeout))
+        try:
+            async for piece in pieces:
+                await answer.add(piece)
+            await answer.stop(layout)
+        except Exception as error:
+            if await answer.stop_after(error):
+                raise
+            return False
+        return True
+
+    async def publish_home(self, user_id: str, view: Json, *, timeout: float | None = None) -> apps_pb2.View:
+        """Replaces a person's Home of this app."""
+        request = apps_pb2.SetViewRequest(user_id=user_id, content=json_of(view), request_id=secrets.token_urlsafe(16))
+        request.operation = request.PUBLISH
+        return (await self._call(APPS + "SetView", request, apps_pb2.SetViewResponse, timeout)).view
 
     # Channels
 

@@ -10,9 +10,10 @@ from raftogram._cluster import Cluster, Link, P
 from raftogram._errors import Error, InvalidArgumentError
 from raftogram._retry import Retry
 from raftogram.phalanx import kv_pb2
-from raftogram.v1 import accounts_pb2, hooks_pb2
+from raftogram.v1 import accounts_pb2, apps_pb2, hooks_pb2
 from raftogram.v1 import messaging_pb2 as pb
 
+APPS = "/raftogram.v1.Apps/"
 MESSENGER = "/raftogram.v1.Messenger/"
 
 # These respond within milliseconds on a healthy node. Any other method may take longer than SILENCE_S.
@@ -22,6 +23,7 @@ _QUICK = {
     *(MESSENGER + name for name in ("CreatePrivateChannel", "RemoveChannelMember", "SendMessage", "SendMessages")),
     *(MESSENGER + name for name in ("ArchiveChannel", "JoinChannel", "LeaveChannel", "ListInbox", "ReadThread")),
     *(MESSENGER + name for name in ("PressButton", "RunCommand")),
+    *(APPS + name for name in ("AppendStream", "ReadInteraction", "SetView", "StopStream")),
     "/phalanx.KV/Propose",
     "/phalanx.KV/Read",
     "/raftogram.v1.Accounts/GetUsers",
@@ -47,6 +49,8 @@ def _is_idempotent(path: str, request: Proto) -> bool:
         return all(message.client_message_id for message in request.messages)
     if isinstance(request, accounts_pb2.LoginRequest):
         return not request.second_factor  # A code works only once.
+    if isinstance(request, apps_pb2.SetViewRequest):
+        return bool(request.request_id)
     if isinstance(request, hooks_pb2.PostToHookRequest):
         return bool(request.idempotency_key)
     return _idempotency_level(path) == descriptor_pb2.MethodOptions.IDEMPOTENT

@@ -10,18 +10,20 @@ from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar, cast
 import grpc
 
 from raftogram import _process
-from raftogram._app import AppServer, BaseApp, BaseInvocation
+from raftogram._answer import Answer
+from raftogram._app import AppServer, BaseApp, BaseInvocation, Response
 from raftogram._async_client import AsyncClient
 from raftogram._background import Background, in_thread
 from raftogram._consumer import BaseDelivery, Intake, close_timeout
 from raftogram._consumer_sources import Gap
 from raftogram._errors import CursorTrimmedError, Error
 from raftogram._feed import AsyncFeed
-from raftogram._messages import Kind, Message
+from raftogram._messages import Json, Kind, Message
 from raftogram._sender import Mentions, Sender
 from raftogram._stubs import StubChannel
 from raftogram._subscription import AsyncSubscription
 from raftogram._tls import TLS
+from raftogram.v1 import apps_pb2
 from raftogram.v1.messaging_pb2 import Button, File
 
 T = TypeVar("T")
@@ -107,11 +109,15 @@ class Delivery(BaseDelivery):
         files: Iterable[File | str] = (),
         in_thread: bool = False,
         buttons: Iterable[Button] = (),
+        layout: Json = "",
+        is_streaming: bool = False,
         timeout: float | None = None,
     ) -> int:
         """Sends a reply. If this message is delivered again, its nth reply is still stored only once."""
         with _awaited() as future:
-            self._queue_reply(_background().loop, future, payload, files, in_thread, buttons, timeout)
+            self._queue_reply(
+                _background().loop, future, payload, files, in_thread, buttons, layout, is_streaming, timeout
+            )
             try:
                 return future.result()
             except Error as error:
@@ -161,19 +167,39 @@ class Consumer:
 
 
 class Invocation(BaseInvocation):
-    """A command or a press. If it is handled again, the nth call of each of its methods stores nothing new."""
+    """An interaction. If it is handled again, the nth call of each of its methods stores nothing new."""
 
-    def answer(self, text: str, *, buttons: Iterable[Button] = (), timeout: float | None = None) -> int:
+    def answer(
+        self, text: str = "", *, buttons: Iterable[Button] = (), layout: Json = "", timeout: float | None = None
+    ) -> int:
         """Sends a message that only the person sees."""
-        return _run(self._answer(self._step("answer"), text, buttons, timeout))
+        return _run(self._answer(self._request(self._step("answer"), text, buttons, layout), timeout))
 
-    def say(self, text: str, *, buttons: Iterable[Button] = (), timeout: float | None = None) -> int:
+    def say(
+        self,
+        text: str = "",
+        *,
+        buttons: Iterable[Button] = (),
+        layout: Json = "",
+        is_streaming: bool = False,
+        timeout: float | None = None,
+    ) -> int:
         """Sends to the channel, if the app may."""
-        return _run(self._say(text, buttons, timeout))
+        return _run(self._say(self._request(self._step("say"), text, buttons, layout, is_streaming), timeout))
 
-    def update(self, text: str, *, buttons: Iterable[Button] = (), timeout: float | None = None) -> int:
-        """Replaces the text and the buttons of the pressed message."""
-        return _run(self._update(text, buttons, timeout))
+    def update(
+        self, text: str = "", *, buttons: Iterable[Button] = (), layout: Json = "", timeout: float | None = None
+    ) -> int:
+        """Replaces the text, the buttons and the layout of the pressed message."""
+        return _run(self._update(self._request(self._step("update"), text, buttons, layout), timeout))
+
+    def open_modal(self, view: Json, *, timeout: float | None = None) -> apps_pb2.View:
+        """Works once, within 30 s of the interaction."""
+        return _run(self._set_view("OPEN", view, timeout))
+
+    def respond(self, operation: Response, content: Json = "", *, timeout: float | None = None) -> apps_pb2.View:
+        """Changes the view that was used. REJECT takes errors by block id, and UPDATE and PUSH a view."""
+        return _run(self._set_view(operation, content, timeout))
 
 
 class App(BaseApp[Invocation, Delivery, object]):
@@ -287,13 +313,15 @@ class Client:
         also_in_channel: bool = False,
         buttons: Iterable[Button] = (),
         about_channel_id: str = "",
+        layout: Json = "",
+        is_streaming: bool = False,
         timeout: float | None = None,
     ) -> int:
         """Stores a message once, and returns its sequence. Concurrent sends are batched, and keep their order."""
         loop, sender = _background().loop, self._core._session.sender
         request = sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
-            mentioned, in_thread, also_in_channel, buttons, about_channel_id,
+            mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming,
         )  # fmt: skip
         with _awaited() as future:
             sender.add(loop, future, request, timeout)
@@ -314,13 +342,15 @@ class Client:
         also_in_channel: bool = False,
         buttons: Iterable[Button] = (),
         about_channel_id: str = "",
+        layout: Json = "",
+        is_streaming: bool = False,
         timeout: float | None = None,
     ) -> concurrent.futures.Future[int]:
         """Queues a message, and returns a future of its sequence. It waits only if the queue is full."""
         loop, future, sender = _background().loop, _SendFuture(), self._core._session.sender
         request = sender.request(
             channel_id, payload, author_id, client_message_id, kind, target_sequence, files,
-            mentioned, in_thread, also_in_channel, buttons, about_channel_id,
+            mentioned, in_thread, also_in_channel, buttons, about_channel_id, layout, is_streaming,
         )  # fmt: skip
         try:
             if not sender.add(loop, future, request, timeout):
@@ -380,6 +410,33 @@ class Client:
 
         _run(serve())
 
+    def stream_answer(
+        self,
+        channel_id: str,
+        sequence: int,
+        pieces: Iterable[str],
+        *,
+        layout: Json = "",
+        mentioned: Mentions = None,
+        timeout: float | None = None,
+    ) -> bool:
+        """Replaces the text of a message that was sent with `is_streaming` with the pieces as they come, and ends it.
+
+        After an error it ends with the text so far. Returns False if it had ended already, or was deleted. The blocks
+        of `layout` follow the text. `timeout` is for each call.
+        """
+        answer = Answer(self._core._cluster, channel_id, sequence, mentioned, self._core._timeout_or_default(timeout))
+        try:
+            for piece in pieces:
+                _run(answer.add(piece))
+            _run(answer.stop(layout))
+        except Exception as error:
+            if _run(answer.stop_after(error)):
+                raise
+            return False
+        return True
+
+    publish_home = _blocking(AsyncClient.publish_home)
     run_command = _blocking(AsyncClient.run_command)
     press_button = _blocking(AsyncClient.press_button)
     flush = _blocking(AsyncClient.flush)

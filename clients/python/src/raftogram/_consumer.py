@@ -19,7 +19,7 @@ from raftogram._errors import CursorTrimmedError, Error, InvalidArgumentError
 from raftogram._feed import AsyncFeed
 from raftogram._first_ids import FirstIds
 from raftogram._marks import Marks, Place, place_of
-from raftogram._messages import InboxItem, Kind, Message, Reason, fields_of, mentions
+from raftogram._messages import InboxItem, Json, Kind, Message, Reason, fields_of, mentions
 from raftogram._process import INTERRUPTED_CLOSE_S
 from raftogram._retry import log
 from raftogram._sender import Future, Sender
@@ -91,6 +91,8 @@ class BaseDelivery(Message):
         files: Iterable[File | str],
         in_thread: bool,
         buttons: Iterable[Button],
+        layout: Json,
+        is_streaming: bool,
         timeout: float | None,
     ) -> None:
         name, cluster_id = self._marks.reader_id, self._marks.cluster_id
@@ -98,7 +100,7 @@ class BaseDelivery(Message):
         target = self.sequence if self.kind is Kind.MESSAGE else 0
         request = self._sender.request(
             self.channel_id, payload, name, message_id, Kind.MESSAGE, target, files,
-            None, in_thread and target > 0, False, buttons,
+            None, in_thread and target > 0, False, buttons, "", layout, is_streaming,
         )  # fmt: skip
         self._sender.add(loop, future, request, timeout, cluster_id)
 
@@ -113,12 +115,14 @@ class AsyncDelivery(BaseDelivery):
         files: Iterable[File | str] = (),
         in_thread: bool = False,
         buttons: Iterable[Button] = (),
+        layout: Json = "",
+        is_streaming: bool = False,
         timeout: float | None = None,
     ) -> int:
         """Sends a reply. If this message is delivered again, its nth reply is still stored only once."""
         loop = asyncio.get_running_loop()
         future: asyncio.Future[int] = loop.create_future()
-        self._queue_reply(loop, future, payload, files, in_thread, buttons, timeout)
+        self._queue_reply(loop, future, payload, files, in_thread, buttons, layout, is_streaming, timeout)
         try:
             return await future
         except Error as error:

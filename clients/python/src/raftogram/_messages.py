@@ -3,12 +3,19 @@
 import dataclasses
 import datetime
 import enum
+import json
 import re
 from typing import Any, TypeVar
 
 from raftogram.v1 import messaging_pb2 as pb
 
 _E = TypeVar("_E", bound=enum.IntEnum)
+
+Json = dict[str, Any] | str  # an object, or its JSON text
+
+
+def json_of(value: Json) -> str:
+    return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False, separators=(",", ":"))
 
 
 def by_name(members: type[_E], name: str) -> _E:
@@ -79,6 +86,13 @@ class Message:
     interaction: pb.Interaction | None = dataclasses.field(default=None, kw_only=True)
     # Of a bot's private answer: the channel in which to show it.
     about_channel_id: str = dataclasses.field(default="", kw_only=True)
+    about_thread_sequence: int = dataclasses.field(default=0, kw_only=True)
+    # JSON with Slack's blocks. Where `payload` is the current text, that of the latest edit.
+    layout: str = dataclasses.field(default="", kw_only=True)
+    # Its text grows until its first edit.
+    is_streaming: bool = dataclasses.field(default=False, kw_only=True)
+    # This edit has the final text of a streamed answer, and does not count as editing it.
+    is_stream_end: bool = dataclasses.field(default=False, kw_only=True)
 
     @property
     def text(self) -> str:
@@ -136,6 +150,10 @@ def to_message(channel_id: str, stored: pb.StoredMessage) -> Message:
         buttons=tuple(stored.buttons),
         interaction=stored.interaction if stored.HasField("interaction") else None,
         about_channel_id=stored.about_channel_id,
+        about_thread_sequence=stored.about_thread_sequence,
+        layout=stored.layout,
+        is_streaming=stored.is_streaming,
+        is_stream_end=stored.is_stream_end,
     )
 
 

@@ -18,7 +18,7 @@ from grpc import StatusCode
 from raftogram._calls import MESSENGER
 from raftogram._cluster import Cluster, Link
 from raftogram._errors import ClosedError, DeadlineExceededError, Error, InvalidArgumentError, may_be_stored
-from raftogram._messages import Kind, by_name
+from raftogram._messages import Json, Kind, by_name, json_of
 from raftogram._retry import Retry, log
 from raftogram.v1 import messaging_pb2 as pb
 
@@ -37,6 +37,12 @@ Future = asyncio.Future[int] | concurrent.futures.Future[int]
 Mentions = pb.Mentioned | str | Iterable[str] | None
 
 
+def mentioned_of(given: Mentions) -> pb.Mentioned | None:
+    if given is None or isinstance(given, pb.Mentioned):
+        return given
+    return pb.Mentioned(user_ids=[given] if isinstance(given, str) else given)
+
+
 class _Pending:
     __slots__ = ("cluster_id", "deadline", "future", "request", "size", "unknown_count")
 
@@ -51,7 +57,7 @@ class _Pending:
     @property
     def is_plain(self) -> bool:
         request = self.request
-        if request.buttons or request.about_channel_id:
+        if request.buttons or request.about_channel_id or request.layout or request.is_streaming:
             return False
         return not (request.kind or request.target_sequence or request.file_ids or request.HasField("mentioned"))
 
@@ -99,6 +105,8 @@ class Sender:
         also_in_channel: bool,
         buttons: Iterable[pb.Button] = (),
         about_channel_id: str = "",
+        layout: Json = "",
+        is_streaming: bool = False,
     ) -> pb.SendMessageRequest:
         kind = by_name(Kind, kind) if isinstance(kind, str) else kind
         if payload is None and kind != Kind.DELETE and not files:  # protobuf would take it for an empty payload.
@@ -108,6 +116,7 @@ class Sender:
             payload=payload.encode() if isinstance(payload, str) else payload,
             author_id=author_id,
             client_message_id=client_message_id or f"{self._id_prefix}{next(self._ids):x}",
+            mentioned=mentioned_of(mentioned),
         )
         if kind or target_sequence or files:
             request.kind = pb.MessageKind.ValueType(kind)
@@ -119,10 +128,8 @@ class Sender:
         if buttons or about_channel_id:
             request.buttons.extend(buttons)
             request.about_channel_id = about_channel_id
-        if isinstance(mentioned, pb.Mentioned):
-            request.mentioned.CopyFrom(mentioned)
-        elif mentioned is not None:
-            request.mentioned.CopyFrom(pb.Mentioned(user_ids=[mentioned] if isinstance(mentioned, str) else mentioned))
+        if layout or is_streaming:
+            request.layout, request.is_streaming = json_of(layout), is_streaming
         return request
 
     def add(

@@ -39,6 +39,8 @@ type request struct {
 	Sequence                  uint64
 	Commands                  []raftogram.Command
 	Scripts                   map[string][]outgoing
+	Types, Pieces             []string
+	Layout                    json.RawMessage
 	WithMessages              bool
 
 	cancel       context.CancelFunc
@@ -52,6 +54,8 @@ type outgoing struct {
 	Files                           []string
 	InThread, AlsoInChannel         bool
 	Mentioned                       *[]string
+	Layout                          json.RawMessage
+	IsStreaming                     bool
 	About, Step                     string
 	Buttons                         []struct{ ActionID, Label, Value, Style string }
 }
@@ -133,6 +137,7 @@ func describeMessage(m raftogram.Message) object {
 	}
 	return object{
 		"buttons": buttons, "interaction": interaction, "about": m.AboutChannel,
+		"aboutThread": m.AboutThread, "layout": m.Layout, "isStreaming": m.Streaming, "isStreamEnd": m.StreamEnd,
 		"channel": m.Channel, "sequence": m.Sequence, "author": m.Author, "text": m.Text(), "id": m.ID,
 		"kind": m.Kind.String(), "target": m.Target, "isDeleted": m.Deleted, "files": files, "sender": m.Sender, "editor": m.Editor,
 		"isImported": m.Imported, "thread": m.Thread, "isThreadOnly": m.ThreadOnly, "mentioned": append([]string{}, m.Mentioned.GetUserIds()...),

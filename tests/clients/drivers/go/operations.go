@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -35,6 +36,9 @@ func (r *request) run(ctx context.Context, c *raftogram.Client) (any, error) {
 	case "pressButton":
 		at, err := c.PressButton(ctx, raftogram.Press{Channel: r.Channel, Sequence: r.Sequence, ActionID: r.ActionID, ID: r.MessageID})
 		return object{"channel": at.Channel, "sequence": at.Sequence}, err
+	case "streamAnswer":
+		isComplete, err := c.StreamAnswer(ctx, raftogram.Answer{Channel: r.Channel, Sequence: r.Sequence, Layout: string(r.Layout)}, r.pieces)
+		return object{"isComplete": isComplete}, err
 	case "position", "continue", "cancel":
 		return r.control(), nil
 	case "history":
@@ -118,6 +122,18 @@ func (r *request) run(ctx context.Context, c *raftogram.Client) (any, error) {
 	return nil, fmt.Errorf("unknown op %q", r.Op)
 }
 
+func (r *request) pieces(yield func(string, error) bool) {
+	for _, piece := range r.Pieces {
+		var err error
+		if piece == "fail" {
+			err = errors.New("scripted")
+		}
+		if !yield(piece, err) {
+			return
+		}
+	}
+}
+
 func (r *request) connect() error {
 	options := []raftogram.Option{raftogram.WithToken(r.Token)}
 	if r.CaFile != "" {
@@ -169,7 +185,7 @@ func (r *request) send(ctx context.Context, c *raftogram.Client) []object {
 			Channel: m.Channel, Payload: []byte(m.Text), ID: m.ID, Author: m.Author,
 			Kind: raftogram.Kind(pb.MessageKind_value[m.Kind]), Target: m.Target, FileIDs: m.Files,
 			Mentioned: mentioned, InThread: m.InThread, AlsoInChannel: m.AlsoInChannel,
-			Buttons: m.buttons(), AboutChannel: m.About,
+			Buttons: m.buttons(), AboutChannel: m.About, Layout: string(m.Layout), Streaming: m.IsStreaming,
 		}))
 	}
 	results := []object{}
@@ -243,10 +259,23 @@ func (r *request) serve(ctx context.Context, c *raftogram.Client) error {
 	run := func(ctx context.Context, i *raftogram.Invocation) (err error) {
 		r.emit("event", object{"invocation": object{
 			"id": i.ID, "user": i.User, "channel": i.Channel, "command": i.Command, "text": i.Text,
-			"actionId": i.ActionID, "value": i.Value, "sequence": i.Sequence,
+			"actionId": i.ActionID, "value": i.Value, "sequence": i.Sequence, "type": i.Type, "values": i.Values,
+			"callback": i.View.GetCallbackId(), "quoted": cmp.Or(i.Message, &raftogram.Message{}).Text(),
 		}})
-		for _, m := range r.Scripts[i.Command+i.ActionID] {
+		for _, m := range r.Scripts[cmp.Or(i.Command, i.ActionID, i.View.GetCallbackId(), i.Type)] {
+			with := map[string]func(context.Context, raftogram.Outgoing) (uint64, error){"answer": i.AnswerWith, "say": i.SayWith, "update": i.UpdateWith}[m.Step]
+			if with != nil && m.Layout != nil {
+				m.Step = "with"
+			}
 			switch m.Step {
+			case "with":
+				_, err = with(ctx, raftogram.Outgoing{Layout: string(m.Layout)})
+			case "home":
+				_, err = c.PublishHome(ctx, i.User, string(m.Layout))
+			case "open":
+				_, err = i.OpenModal(ctx, string(m.Layout))
+			case "respond":
+				_, err = i.Respond(ctx, pb.SetViewRequest_Operation(pb.SetViewRequest_Operation_value[m.Text]), string(m.Layout))
 			case "answer":
 				_, err = i.Answer(ctx, m.Text, m.buttons()...)
 			case "say":
@@ -265,7 +294,10 @@ func (r *request) serve(ctx context.Context, c *raftogram.Client) error {
 		}
 		return nil
 	}
-	app := raftogram.App{Commands: r.Commands, OnPress: run}
+	app := raftogram.App{Commands: r.Commands, OnPress: run, On: raftogram.Handlers{}}
+	for _, name := range r.Types {
+		app.On[name] = run
+	}
 	app.OnError = func(err error) { r.emit("event", object{"failure": describeError(err)}) }
 	for i := range app.Commands {
 		app.Commands[i].Run = run

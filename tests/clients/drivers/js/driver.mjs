@@ -45,6 +45,10 @@ const messageOf = (channel, message) => ({
   buttons: message.buttons ?? [],
   interaction: message.interaction && { ...message.interaction, sequence: Number(message.interaction.sequence) },
   about: message.aboutChannelId,
+  aboutThread: Number(message.aboutThreadSequence ?? 0),
+  layout: message.layout,
+  isStreaming: message.isStreaming,
+  isStreamEnd: message.isStreamEnd,
 });
 
 /** @template T, U @param {AsyncIterable<T>} items @param {(item: T) => U} convert */
@@ -107,23 +111,28 @@ const OPS = {
       return { message: messageOf(channelId, message), mentions, replies: sequences, reason, editor: editorId, isDirect };
     });
   },
-  async serve(client, { id, commands, scripts, withMessages }) {
+  async serve(client, { id, commands, scripts, types = [], withMessages }) {
     const stopping = new AbortController();
     const stopped = new Promise((resolve) => { stopping.signal.addEventListener('abort', resolve); });
     readers.set(id, { wake() {}, source: { close: () => stopping.abort() } });
     /** @param {import('raftogram').Invocation} invocation */
     const run = async (invocation) => {
-      const { userId: user, channelId: channel, command, text, actionId, value, sequence } = invocation;
-      write({ id, event: { invocation: { id: invocation.id, user, channel, command, text, actionId, value, sequence: Number(sequence) } } });
-      for (const { step, ...content } of scripts[command || actionId] ?? []) {
+      const { userId: user, channelId: channel, command, text, actionId, value, sequence, type, values, view, message } = invocation;
+      const typed = type && { type, values, callback: view?.callbackId, quoted: message?.text };
+      write({ id, event: { invocation: { id: invocation.id, user, channel, command, text, actionId, value, sequence: Number(sequence), ...typed } } });
+      for (const { step, ...content } of scripts[command || actionId || view?.callbackId || type] ?? []) {
         if (step === 'hang') await stopped;
         if (step === 'hang' || step === 'fail') throw new Error('scripted');
-        await invocation[/** @type {'answer' | 'say' | 'update'} */ (step)](content);
+        if (step === 'home') await client.publishHome(user, content.layout);
+        else if (step === 'open') await invocation.openModal(content.layout);
+        else if (step === 'respond') await invocation.respond(content.text, content.layout);
+        else await invocation[/** @type {'answer' | 'say' | 'update'} */ (step)](content);
       }
     };
     await client.serve({
       commands: commands && Object.fromEntries(commands.map((/** @type {any} */ { name, ...fields }) => [name, { ...fields, run }])),
       onPress: run,
+      on: Object.fromEntries(types.map((/** @type {string} */ type) => [type, run])),
       onMessage: withMessages ? (message) => write({ id, event: { message: messageOf(message.channelId, message) } }) : undefined,
       onError: (error) => write({ id, event: { failure: errorOf(error) } }),
       signal: stopping.signal,
@@ -136,6 +145,15 @@ const OPS = {
   async pressButton(client, { channel, sequence: pressed, actionId, messageId }, options) {
     const { channelId, sequence } = await client.pressButton(channel, pressed, actionId, { clientMessageId: messageId, ...options });
     return { channel: channelId, sequence: Number(sequence) };
+  },
+  async streamAnswer(client, { channel, sequence, pieces, layout }, options) {
+    function* source() {
+      for (const piece of pieces) {
+        if (piece === 'fail') throw new Error('scripted');
+        yield piece;
+      }
+    }
+    return { isComplete: await client.streamAnswer(channel, sequence, source(), { layout, ...options }) };
   },
   position(_, { target }) {
     const { lastSequence, clusterId } = readers.get(target).source;

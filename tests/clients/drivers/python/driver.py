@@ -10,7 +10,7 @@ import inspect
 import json
 import sys
 import threading
-from collections.abc import Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable
 from pathlib import Path
 from typing import Any
 
@@ -92,13 +92,20 @@ def describe(message: raftogram.Message) -> Json:
         ],
         "interaction": message.interaction and describe_interaction(message.interaction),
         "about": message.about_channel_id,
+        "aboutThread": message.about_thread_sequence,
+        "layout": message.layout,
+        "isStreaming": message.is_streaming,
+        "isStreamEnd": message.is_stream_end,
     }
 
 
 def describe_interaction(it: raftogram.Interaction | raftogram.Invocation | raftogram.AsyncInvocation) -> Json:
-    fields = {"command": it.command, "text": it.text, "actionId": it.action_id, "value": it.value}
+    fields: Json = {"command": it.command, "text": it.text, "actionId": it.action_id, "value": it.value}
     if isinstance(it, raftogram.Interaction):
         return {**fields, "channelId": it.channel_id, "sequence": it.sequence}
+    if it.type:
+        fields |= {"type": it.type, "values": it.values}
+        fields |= {"callback": it.view and it.view.callback_id, "quoted": it.message and it.message.text}
     return {**fields, "id": it.id, "user": it.user_id, "channel": it.channel_id, "sequence": it.sequence}
 
 
@@ -139,6 +146,8 @@ async def send(client: Client, messages: list[Json], timeout: float | None) -> l
             "also_in_channel": message.get("alsoInChannel", False),
             "buttons": buttons_of(message),
             "about_channel_id": message.get("about", ""),
+            "layout": message.get("layout", ""),
+            "is_streaming": message.get("isStreaming", False),
             "timeout": timeout,
         }
         for message in messages
@@ -221,14 +230,22 @@ async def serve(client: Any, request: Json) -> None:
 
     def script_of(invocation: Any) -> list[Json]:
         report(invocation=describe_interaction(invocation))
-        return list(request["scripts"].get(invocation.command or invocation.action_id, []))
+        name = invocation.command or invocation.action_id or (invocation.view and invocation.view.callback_id)
+        return list(request["scripts"].get(name or invocation.type, []))
 
     def take(invocation: Any, step: Json) -> Any:
         if step["step"] == "fail":
             raise ValueError("scripted")
         if step["step"] == "hang":
             return threading.Event().wait() if IS_SYNC else asyncio.Event().wait()
-        return getattr(invocation, step["step"])(step["text"], buttons=buttons_of(step))
+        layout = step.get("layout", "")
+        if step["step"] == "home":
+            return client.publish_home(invocation.user_id, layout)
+        if step["step"] == "open":
+            return invocation.open_modal(layout)
+        if step["step"] == "respond":
+            return invocation.respond(step["text"], layout)
+        return getattr(invocation, step["step"])(step.get("text", ""), buttons=buttons_of(step), layout=layout)
 
     def handle(invocation: Any) -> None:
         for step in script_of(invocation):
@@ -244,12 +261,27 @@ async def serve(client: Any, request: Json) -> None:
     app: Any = (raftogram.App if IS_SYNC else raftogram.AsyncApp)()
     for command in request.get("commands", []):
         app.command(**command)(handle if IS_SYNC else handle_async)
+    for name in request.get("types", []):
+        app.on(name)(handle if IS_SYNC else handle_async)
     app.on_press(handle if IS_SYNC else handle_async)
     app.on_error(lambda error: report(failure=describe_error(error)))
     if request.get("withMessages"):
         app.on_message((lambda message: report(message=describe(message))) if IS_SYNC else on_message_async)
     Reader(request).source = client
     await run(client.serve, app)
+
+
+def pieces_of(request: Json) -> object:
+    def checked(piece: str) -> str:
+        if piece == "fail":
+            raise ValueError("scripted")
+        return piece
+
+    async def pieces() -> AsyncIterator[str]:
+        for piece in request["pieces"]:
+            yield checked(piece)
+
+    return map(checked, request["pieces"]) if IS_SYNC else pieces()
 
 
 async def perform(request: Json) -> object:
@@ -280,6 +312,9 @@ async def perform(request: Json) -> object:
             else:
                 stored = await call(client.press_button, channel, request["sequence"], request["actionId"], **once)
             return {"channel": stored.channel_id, "sequence": stored.sequence}
+        case "streamAnswer":
+            answer = channel, request["sequence"], pieces_of(request)
+            return {"isComplete": await call(client.stream_answer, *answer, layout=request.get("layout", ""))}
         case "position":
             source = readers[request["target"]].source
             return {"cursor": source.cursor, "clusterId": source.cluster_id} if source else {}
