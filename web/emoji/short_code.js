@@ -11,6 +11,8 @@ const POLL_MS = 20000;
 const IDLE_AFTER_MS = 2 * 60000; // since the last key or movement
 const POLL_IDLE_MS = 10 * 60000;
 const TONES = ['light', 'medium_light', 'medium', 'medium_dark', 'dark'];
+// Slack has these as custom emoji in every workspace, and programs draw progress bars with them.
+const SLACK_DEFAULTS = new Map([['black_square', '⬛'], ['white_square', '⬜']]);
 const WITH_TONE = new RegExp(`^(.*?)(?:::skin-tone-([2-6])|_(${TONES.join('|')})_skin_tone)?$`);
 
 const reducedMotion = window.matchMedia('(prefers-reduced-motion: reduce)');
@@ -75,7 +77,8 @@ class ShortCode extends HTMLElement {
     const code = `:${this.name}:`;
     const image = images.get(emoji?.url ?? '');
     if (image && image.state !== 'loading') this.#hasFailed = image.state !== 'ready';
-    const standard = emoji?.url === '' ? standardText(emoji.aliasOf) : undefined;
+    const fallback = emoji ? undefined : SLACK_DEFAULTS.get(this.name);
+    const standard = emoji?.url === '' ? standardText(emoji.aliasOf) : fallback;
     const needsCatalog = emoji?.url === '' && catalog.groups.size === 0;
     if (needsCatalog) catalog.load().then((isLoaded) => isLoaded && update());
     const isPending = (emoji === undefined || needsCatalog) && canAsk() && performance.now() - this.sinceMs < PENDING_MS;
@@ -88,7 +91,7 @@ class ShortCode extends HTMLElement {
     this.classList.toggle('is-square', isPending || (Boolean(emoji?.url) && !this.#hasFailed));
     this.classList.toggle('is-standard', standard !== undefined);
     const src = image?.state === 'ready' && (reducedMotion.matches ? image.still : image.moving);
-    if (!emoji && this.#text?.length) {
+    if (!emoji && !fallback && this.#text?.length) {
       if (this.firstChild !== this.#text[0]) this.replaceChildren(...this.#text);
     } else if (!src) setText(this, standard ?? code);
     else if (this.querySelector('img')?.src !== src) this.replaceChildren(make('img', { src, alt: code, draggable: 'false' }));

@@ -726,8 +726,8 @@ export class Timeline extends EventTarget {
       this.rows.fill(item);
       item.element.classList.toggle('is-marked', item.sequence === this.#marked);
     }
-    for (let i = index; i <= index + items.length; i += 1) this.#arrange(i);
     this.#list[index === 0 ? 'prepend' : 'append'](...items.map(({ element }) => element));
+    for (let i = index; i <= index + items.length; i += 1) this.#arrange(i);
   }
 
   #remove(index, count) {

@@ -110,11 +110,13 @@ test('a command is completed and runs once through a retry, and its private answ
   const { channelId, all } = await interactionsOf('ann');
   assert.deepEqual(all.map(({ command, text }) => [command, text]), [['deploy', 'api 7']]);
 
+  await scene.bob.send({ channelId: 'general', text: 'Lunch?' });
   const { sequence } = await bot.send({ channelId, text: 'Deploy **api 7**?', aboutChannelId: 'general', buttons: APPROVAL });
   await see(page, '#messages .is-private', /Deploy api 7\?.*Only visible to you/);
   await gone(page, '.is-command');
   await scene.bob.send({ channelId: 'general', text: 'Anybody?' });
   await see(page, '#messages .message:last-child', 'Anybody?');
+  assert.equal(await page.locator('.is-private + .is-continued').count(), 0, "it would pass for a part of the bot's answer");
   await page.reload();
   await see(page, '#messages .is-private + .message:not(.is-continued)', 'Anybody?');
   await checkScreen(page, 'apps-answer', '#timeline');
@@ -128,8 +130,8 @@ test('a command is completed and runs once through a retry, and its private answ
   await gone(page, '.bot-progress', 'Deploy bot');
 
   const second = await bot.send({ channelId, text: 'A secret', aboutChannelId: 'general' });
-  await bot.send({ channelId, text: 'It took 3 s', aboutChannelId: 'general' });
-  await see(page, '.is-private', 'It took 3 s');
+  await bot.send({ channelId, text: 'It took 3 s :black_square::black_square:', aboutChannelId: 'general' });
+  await see(page, '.is-private', 'It took 3 s ⬛⬛');
   await bot.send({ channelId, kind: 'DELETE', targetSequence: second.sequence });
   await gone(page, '.is-private', 'A secret');
   await press(page, 'Dismiss', '.is-private:has-text("Deployed")');
