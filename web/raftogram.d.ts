@@ -780,10 +780,10 @@ export interface Methods {
   GetEmoji: [{ name?: string }, { image: string; contentType: string; url: string }];
   SetAppFeatures: [{ botId?: string; features?: { shortcuts?: ReadonlyArray<{ callbackId?: string; name?: string;
     description?: string; isForMessage?: boolean }>; hasHome?: boolean; isAssistant?: boolean; description?: string;
-    prompts?: ReadonlyArray<{ title?: string; message?: string }> } }, Empty];
+    prompts?: ReadonlyArray<{ title?: string; message?: string }>; events?: ReadonlyArray<string> } }, Empty];
   ListApps: [Empty, { apps: Array<{ botId: string; features: { shortcuts: Array<{ callbackId: string; name: string;
     description: string; isForMessage: boolean }>; hasHome: boolean; isAssistant: boolean; description: string;
-    prompts: Array<{ title: string; message: string }> } }> }];
+    prompts: Array<{ title: string; message: string }>; events: Array<string> } }> }];
   UseElement: [{ channelId?: string; sequence?: string | number; blockId?: string; actionId?: string; values?: string;
     clientMessageId?: string }, { channelId: string; sequence: string }];
   RunShortcut: [{ botId?: string; callbackId?: string; channelId?: string; sequence?: string | number;

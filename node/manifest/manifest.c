@@ -137,6 +137,22 @@ static json_t *read_prompt(struct reading *reading, json_t *item)
                      require_text(reading, item, is_plain ? "" : "message", TEXT_BYTES_MAX));
 }
 
+static json_t *read_optional_events(struct reading *reading)
+{
+    const json_t *given =
+        document_find(reading->document, "settings.event_subscriptions.bot_events");
+    json_t *events = json_array();
+    for (size_t i = 0; i < json_array_size(given); i++) {
+        json_t *name = json_array_get(given, i);
+        bool is_new = json_is_string(name) && app_is_optional_event(json_string_value(name));
+        for (size_t j = 0; is_new && j < json_array_size(events); j++) {
+            is_new = !json_equal(name, json_array_get(events, j));
+        }
+        reading->has_failed |= is_new && json_array_append(events, name) != 0;
+    }
+    return events;
+}
+
 /* Returns NULL if it has none. */
 static json_t *read_features(struct reading *reading)
 {
@@ -147,7 +163,9 @@ static json_t *read_features(struct reading *reading)
     const bool has_home =
         document_is_true(document_find(document, "features.app_home.home_tab_enabled"));
     json_t *shortcuts = read_list(reading, "features.shortcuts", APP_SHORTCUTS_MAX, read_shortcut);
-    if (!is_assistant && !has_home && json_array_size(shortcuts) == 0) {
+    json_t *events = read_optional_events(reading);
+    if (!is_assistant && !has_home && json_array_size(shortcuts) + json_array_size(events) == 0) {
+        json_decref(events);
         json_decref(shortcuts);
         return NULL;
     }
@@ -160,10 +178,10 @@ static json_t *read_features(struct reading *reading)
                                 is_agent ? "features.agent_view.suggested_prompts"
                                          : "features.assistant_view.suggested_prompts",
                                 APP_PROMPTS_MAX, read_prompt);
-    json_t *features =
-        json_pack("{so,sb,sb,so,so}", "shortcuts", shortcuts, "hasHome", has_home, "isAssistant",
-                  is_assistant, "description",
-                  read_text(reading, document, description, TEXT_BYTES_MAX), "prompts", prompts);
+    json_t *features = json_pack("{so,sb,sb,so,so,so}", "shortcuts", shortcuts, "hasHome", has_home,
+                                 "isAssistant", is_assistant, "description",
+                                 read_text(reading, document, description, TEXT_BYTES_MAX),
+                                 "prompts", prompts, "events", events);
     reading->has_failed |= features == NULL;
     return features;
 }

@@ -43,7 +43,7 @@ static const struct vocabulary {
     {"settings.event_subscriptions.bot_events",
      "app_home_opened,app_mention,assistant_thread_started,member_joined_channel,"
      "member_left_channel,message.channels,message.groups,message.im,message.mpim,reaction_added,"
-     "reaction_removed"},
+     "reaction_removed,channel_created,team_join,user_change"},
 };
 
 static const struct {

@@ -209,12 +209,14 @@ func (x *Shortcut) GetIsForMessage() bool {
 }
 
 type AppFeatures struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shortcuts     []*Shortcut            `protobuf:"bytes,1,rep,name=shortcuts,proto3" json:"shortcuts,omitempty"`
-	HasHome       bool                   `protobuf:"varint,2,opt,name=has_home,json=hasHome,proto3" json:"has_home,omitempty"`
-	IsAssistant   bool                   `protobuf:"varint,3,opt,name=is_assistant,json=isAssistant,proto3" json:"is_assistant,omitempty"` // a new message in its direct channel begins a thread
-	Description   string                 `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`
-	Prompts       []*SuggestedPrompt     `protobuf:"bytes,5,rep,name=prompts,proto3" json:"prompts,omitempty"` // of an assistant, for a thread that has none of its own
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Shortcuts   []*Shortcut            `protobuf:"bytes,1,rep,name=shortcuts,proto3" json:"shortcuts,omitempty"`
+	HasHome     bool                   `protobuf:"varint,2,opt,name=has_home,json=hasHome,proto3" json:"has_home,omitempty"`
+	IsAssistant bool                   `protobuf:"varint,3,opt,name=is_assistant,json=isAssistant,proto3" json:"is_assistant,omitempty"` // a new message in its direct channel begins a thread
+	Description string                 `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`
+	Prompts     []*SuggestedPrompt     `protobuf:"bytes,5,rep,name=prompts,proto3" json:"prompts,omitempty"` // of an assistant, for a thread that has none of its own
+	// Which of Slack's events "team_join", "user_change" and "channel_created" it gets in Socket Mode.
+	Events        []string `protobuf:"bytes,6,rep,name=events,proto3" json:"events,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -280,6 +282,13 @@ func (x *AppFeatures) GetDescription() string {
 func (x *AppFeatures) GetPrompts() []*SuggestedPrompt {
 	if x != nil {
 		return x.Prompts
+	}
+	return nil
+}
+
+func (x *AppFeatures) GetEvents() []string {
+	if x != nil {
+		return x.Events
 	}
 	return nil
 }
@@ -2692,13 +2701,14 @@ const file_raftogram_v1_apps_proto_rawDesc = "" +
 	"callbackId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12 \n" +
 	"\vdescription\x18\x03 \x01(\tR\vdescription\x12$\n" +
-	"\x0eis_for_message\x18\x04 \x01(\bR\fisForMessage\"\xdc\x01\n" +
+	"\x0eis_for_message\x18\x04 \x01(\bR\fisForMessage\"\xf4\x01\n" +
 	"\vAppFeatures\x124\n" +
 	"\tshortcuts\x18\x01 \x03(\v2\x16.raftogram.v1.ShortcutR\tshortcuts\x12\x19\n" +
 	"\bhas_home\x18\x02 \x01(\bR\ahasHome\x12!\n" +
 	"\fis_assistant\x18\x03 \x01(\bR\visAssistant\x12 \n" +
 	"\vdescription\x18\x04 \x01(\tR\vdescription\x127\n" +
-	"\aprompts\x18\x05 \x03(\v2\x1d.raftogram.v1.SuggestedPromptR\aprompts\"e\n" +
+	"\aprompts\x18\x05 \x03(\v2\x1d.raftogram.v1.SuggestedPromptR\aprompts\x12\x16\n" +
+	"\x06events\x18\x06 \x03(\tR\x06events\"e\n" +
 	"\x15SetAppFeaturesRequest\x12\x15\n" +
 	"\x06bot_id\x18\x01 \x01(\tR\x05botId\x125\n" +
 	"\bfeatures\x18\x02 \x01(\v2\x19.raftogram.v1.AppFeaturesR\bfeatures\"\x18\n" +

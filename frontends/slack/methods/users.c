@@ -154,23 +154,50 @@ static void on_user(struct slack_call *call)
     end_with_user(call, "user_not_found");
 }
 
-static void start_info(struct slack_call *call)
+/* Without the argument `user`, that is the caller. */
+static void get_named_user(struct slack_call *call, slack_step *next)
 {
+    const char *named = slack_text(call, "user");
     char id[LOOKUP_ID_BYTES_MAX + 1];
-    if (slack_read_user(bytes_of_text(slack_text(call, "user")), id)) {
-        get_users(call, (char *[]){id}, 1, on_user);
+    if (named[0] == '\0') {
+        get_users(call, (char *[]){unconst(slack_caller_id(call))}, 1, next);
+    } else if (slack_read_user(bytes_of_text(named), id)) {
+        get_users(call, (char *[]){id}, 1, next);
     } else {
         slack_fail(call, "user_not_found", NULL);
     }
 }
 
-static void start_profile(struct slack_call *call)
+static void start_info(struct slack_call *call)
 {
-    if (slack_text(call, "user")[0] != '\0') {
-        start_info(call);
-    } else {
-        get_users(call, (char *[]){unconst(slack_caller_id(call))}, 1, on_user);
+    get_named_user(call, on_user);
+}
+
+/* ---- getPresence ---- */
+
+static void on_online(struct slack_call *call)
+{
+    const Raftogram__V1__GetOnlineResponse *online = call->exchange.response;
+    slack_put_text(call, call->result, "presence", online->n_user_ids > 0 ? "active" : "away");
+    slack_ok(call);
+}
+
+static void get_online(struct slack_call *call)
+{
+    const Raftogram__V1__GetUsersResponse *found = call->exchange.response;
+    if (found->n_users == 0) {
+        slack_fail(call, "user_not_found", NULL);
+        return;
     }
+    Raftogram__V1__GetOnlineRequest get = RAFTOGRAM__V1__GET_ONLINE_REQUEST__INIT;
+    get.user_ids = &found->users[0]->user_id;
+    get.n_user_ids = 1;
+    slack_request(call, DISPATCH_GET_ONLINE, &get.base, on_online);
+}
+
+static void start_presence(struct slack_call *call)
+{
+    get_named_user(call, get_online);
 }
 
 /* ---- lookupByEmail ---- */
@@ -213,7 +240,8 @@ static void start_lookup(struct slack_call *call)
 const struct slack_method slack_users_methods[] = {
     {.name = "users.list", .start = start_list},
     {.name = "users.info", .start = start_info, .required = {"user"}},
-    {.name = "users.profile.get", .start = start_profile},
+    {.name = "users.profile.get", .start = start_info},
+    {.name = "users.getPresence", .start = start_presence},
     {.name = "users.lookupByEmail", .start = start_lookup, .required = {"email"}},
     {0},
 };

@@ -112,6 +112,10 @@ static void advance(struct socket *socket)
             references_describe(socket);
             return;
         }
+        if (event->type == SLACK_EVENT_NEW_PERSON || event->type == SLACK_EVENT_ACCOUNT) {
+            references_describe_user(socket);
+            return;
+        }
         if (is_message(event) || needs_target(event)) {
             describe(socket);
             return;

@@ -89,6 +89,25 @@ static json_t *member_json(const struct slack_batch *batch, const struct slack_e
                      slack_ts_of(0, event->entry).text);
 }
 
+static json_t *new_channel_json(const struct slack_batch *batch, const struct slack_event *event)
+{
+    const char *name = batch->origin_name;
+    return json_pack("{s:s, s:{s:s, s:b, s:o, s:o, s:I, s:s}, s:s}", "type", "channel_created",
+                     "channel", "id", slack_channel_id(batch->channel).text, "is_channel", true,
+                     "name", slack_name_json(name), "name_normalized", slack_name_json(name),
+                     "created", (json_int_t)(event->entry->timestamp_unix_ms / 1000), "creator",
+                     slack_id('U', event->entry->author_id).text, "event_ts",
+                     slack_ts_of(0, event->entry).text);
+}
+
+static json_t *account_json(const struct slack_event *event, json_t *user)
+{
+    return json_pack("{s:s, s:O, s:I, s:s}", "type",
+                     event->type == SLACK_EVENT_NEW_PERSON ? "team_join" : "user_change", "user",
+                     user, "cache_ts", (json_int_t)(event->entry->timestamp_unix_ms / 1000),
+                     "event_ts", slack_ts_of(0, event->entry).text);
+}
+
 /* The text of a deleted message is erased. */
 static json_t *deletion_json(const struct slack_batch *batch, const struct slack_event *event)
 {
@@ -123,6 +142,12 @@ static json_t *event_json(const struct slack_batch *batch, const struct slack_ev
     }
     if (event->type == SLACK_EVENT_JOINED || event->type == SLACK_EVENT_LEFT) {
         return member_json(batch, event);
+    }
+    if (event->type == SLACK_EVENT_NEW_CHANNEL) {
+        return new_channel_json(batch, event);
+    }
+    if (event->type == SLACK_EVENT_NEW_PERSON || event->type == SLACK_EVENT_ACCOUNT) {
+        return account_json(event, message);
     }
     const bool is_mention = event->type == SLACK_EVENT_MENTION;
     const struct slack_ts ts = slack_ts_of(batch->ts_offset, event->entry);

@@ -1,6 +1,6 @@
-/* Reads what an interaction refers to, at each delivery, and makes members of its payload of that.
- */
+/* Reads what an event refers to, at each delivery, and makes members of its payload of that. */
 #include "blocks/blocks.h"
+#include "services/notices/notices.h"
 #include "slack/objects.h"
 #include "slack/socket/socket_internal.h"
 #include "slack/views.h"
@@ -108,7 +108,7 @@ static void describe_view(struct errand *errand)
     json_decref(values);
 }
 
-static void on_view(struct errand *errand)
+static void on_errand_done(struct errand *errand)
 {
     end(&CONTAINER_OF(errand, struct delivery, errand)->exchange);
 }
@@ -143,7 +143,55 @@ static void describe_message(struct socket *socket,
     slack_describe_messages(&delivery->exchange, &delivery->messages, offset, &message, 1);
 }
 
-/* ---- the beginning ---- */
+/* ---- a user ---- */
+
+/* Off the event loop, since a time zone is read from a file. */
+static void describe_user(struct errand *errand)
+{
+    struct socket *socket = CONTAINER_OF(errand, struct socket, delivery.errand);
+    struct delivery *delivery = &socket->delivery;
+    const Raftogram__V1__GetUsersResponse *found = delivery->exchange.response;
+    const Raftogram__V1__User *user = found->users[0];
+    int32_t offset_s = 0;
+    if (user->zone_case == RAFTOGRAM__V1__USER__ZONE_TIME_ZONE) {
+        (void)zone_find_offset(bytes_of_text(user->time_zone),
+                               delivery->batch->events[0].entry->timestamp_unix_ms / 1000,
+                               &offset_s);
+    }
+    delivery->messages.list = json_pack("[o]", slack_user_json(user, offset_s, socket->base_url));
+}
+
+static void on_user(struct exchange *exchange)
+{
+    struct socket *socket = socket_of(exchange);
+    struct delivery *delivery = &socket->delivery;
+    const Raftogram__V1__GetUsersResponse *found = exchange->response;
+    if (found != NULL && found->n_users > 0) {
+        delivery->errand = (struct errand){.run = describe_user, .done = on_errand_done};
+        errand_start(&delivery->errand, socket->session.host->dispatch, socket->session.loop,
+                     client_owner(&socket->session));
+        return;
+    }
+    if (found != NULL) { /* The bot may not see this user. */
+        if (socket->stream != NULL) {
+            slack_stream_acknowledge(socket->stream, &delivery->batch->events[0].key);
+        }
+        exchange->status.code = DISPATCH_NOT_FOUND;
+    }
+    exchange_end(exchange);
+}
+
+void references_describe_user(struct socket *socket)
+{
+    struct delivery *delivery = &socket->delivery;
+    Raftogram__V1__GetUsersRequest get = RAFTOGRAM__V1__GET_USERS_REQUEST__INIT;
+    get.user_ids = &delivery->batch->events[0].entry->author_id;
+    get.n_user_ids = 1;
+    get.with_time_zones = true;
+    exchange_call(&delivery->exchange, DISPATCH_GET_USERS, &get.base, on_user);
+}
+
+/* ---- an interaction ---- */
 
 static void on_read(struct exchange *exchange)
 {
@@ -159,7 +207,7 @@ static void on_read(struct exchange *exchange)
     } else if (found->message != NULL) {
         describe_message(socket, found);
     } else if (found->view != NULL) {
-        delivery->errand = (struct errand){.run = describe_view, .done = on_view};
+        delivery->errand = (struct errand){.run = describe_view, .done = on_errand_done};
         errand_start(&delivery->errand, socket->session.host->dispatch, socket->session.loop,
                      client_owner(&socket->session));
     } else {

@@ -97,6 +97,8 @@ unsigned envelope_traits_of(const struct slack_event *event);
 
 /* A chain on the delivery's exchange, which leaves one object in messages.list. */
 void references_describe(struct socket *socket);
+/* The same for the user of an event about an account. */
+void references_describe_user(struct socket *socket);
 
 /* ---- acks.c ---- */
 

@@ -8,6 +8,7 @@ static const struct record_field features_fields[] = {
     RECORD_FIELD(app_features, description, APP_FEATURES_BYTES_MAX, MEANS_TEXT),
     RECORD_FIELD(app_features, shortcuts, APP_FEATURES_BYTES_MAX, MEANS_NAMES),
     RECORD_FIELD(app_features, prompts, APP_FEATURES_BYTES_MAX, MEANS_NAMES),
+    RECORD_FIELD(app_features, events, APP_FEATURES_BYTES_MAX, MEANS_NAMES),
 };
 
 static bool is_valid(const void *value)

@@ -4,6 +4,8 @@
 #include "base/errors.h"
 #include "chat/record_codec.h"
 
+#include <string.h>
+
 void app_shortcut_add(struct buf *list, const struct app_shortcut *shortcut)
 {
     account_list_add(list, bytes_of_text(shortcut->is_for_message ? "message" : "global"));
@@ -23,6 +25,12 @@ bool app_shortcut_next(struct bytes *list, struct app_shortcut *out)
            account_list_next(list, &out->description);
 }
 
+bool app_is_optional_event(const char *name)
+{
+    return strcmp(name, "team_join") == 0 || strcmp(name, "user_change") == 0 ||
+           strcmp(name, "channel_created") == 0;
+}
+
 static bool is_list(struct bytes list, size_t texts_per_item, size_t count_max)
 {
     size_t count = 0;
@@ -36,11 +44,12 @@ static bool is_list(struct bytes list, size_t texts_per_item, size_t count_max)
 
 bool app_features_are_valid(const struct app_features *features)
 {
-    const size_t size =
-        features->description.size + features->shortcuts.size + features->prompts.size;
+    const size_t size = features->description.size + features->shortcuts.size +
+                        features->prompts.size + features->events.size;
     return size <= APP_FEATURES_BYTES_MAX && bytes_is_utf8(features->description) &&
            is_list(features->shortcuts, 4, APP_SHORTCUTS_MAX) &&
-           is_list(features->prompts, 2, APP_PROMPTS_MAX);
+           is_list(features->prompts, 2, APP_PROMPTS_MAX) &&
+           is_list(features->events, 1, APP_EVENTS_MAX);
 }
 
 static const struct record_field fields[] = {
@@ -51,6 +60,7 @@ static const struct record_field fields[] = {
     RECORD_BYTES(features_change, features.description, APP_FEATURES_BYTES_MAX),
     RECORD_BYTES(features_change, features.shortcuts, APP_FEATURES_BYTES_MAX),
     RECORD_BYTES(features_change, features.prompts, APP_FEATURES_BYTES_MAX),
+    RECORD_BYTES(features_change, features.events, APP_FEATURES_BYTES_MAX),
 };
 
 void features_change_encode(const struct features_change *change, struct buf *out)

@@ -6,6 +6,7 @@
 
 #define APP_SHORTCUTS_MAX 20
 #define APP_PROMPTS_MAX 4
+#define APP_EVENTS_MAX 3
 #define APP_FEATURES_BYTES_MAX 8192 /* of one app's texts, which is its share of ListApps */
 /* An app is told of so many openings of a tab by one person at once, then of one in each period. */
 #define APP_OPENINGS_BURST 30
@@ -18,6 +19,7 @@ struct app_features {
     struct bytes description;
     struct bytes shortcuts; /* of each: "global" or "message", callback id, name, description */
     struct bytes prompts;   /* of each: title, message */
+    struct bytes events;    /* each is an app_is_optional_event() */
 };
 RECORD_TYPE(app_features_record, struct app_features, struct bytes bot_id);
 
@@ -31,6 +33,8 @@ struct app_shortcut {
 void app_shortcut_add(struct buf *list, const struct app_shortcut *shortcut);
 /* Takes the next one from the front of a list. Returns false at the end. */
 bool app_shortcut_next(struct bytes *list, struct app_shortcut *out);
+/* True for the events of Slack that an app gets only if it subscribes to them. */
+bool app_is_optional_event(const char *name);
 bool app_features_are_valid(const struct app_features *features);
 
 struct app_openings {

@@ -223,6 +223,7 @@ int attention_note_creator(struct chat *chat, uint64_t life, struct bytes id,
     }
     joins_put_conversation(&at, &(struct conversation){.owner = {owner, sizeof(owner)},
                                                        .people = {people, creator_id.size + 1}});
+    slack_note_new_channel(&records, life, id, creator_id);
     joins_join(&at, &reader, joins_indexed_id(&records, creator_id), false);
     if (deleted != NULL) {
         deleted->pins--;

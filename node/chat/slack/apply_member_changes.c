@@ -38,14 +38,37 @@ static uint64_t take_number(struct record_access *records)
     return last.number;
 }
 
+/* Adds the time and the inviter. Returns the change's number, or 0 while there is no list. An
+ * import takes a number, but is not listed. */
+static uint64_t append(struct record_access *records, struct slack_member_change change)
+{
+    const struct applier *applier = &records->chat->applier;
+    if (applier->working.command_format < SLACK_MEMBERS_FORMAT || change.user_id.size == 0) {
+        return 0;
+    }
+    const uint64_t number = take_number(records);
+    if (number == 0 || applier->command->kind == COMMAND_IMPORT_CHANNEL) {
+        return number;
+    }
+    if (change.kind == SLACK_CHANGE_JOINED) {
+        const struct bytes inviter = find_inviter(records, applier->command);
+        change.inviter_id = bytes_equal(inviter, change.user_id) ? (struct bytes){0} : inviter;
+    }
+    change.time_ms = (uint64_t)applier->command->timestamp_ms;
+    RECORDS_PUT(records, &change, slack_member_change_record, number);
+    return number;
+}
+
 void slack_note_member(struct record_access *records, uint64_t life, struct bytes stored_id,
                        struct bytes user_id, bool has_joined)
 {
-    const struct applier *applier = &records->chat->applier;
-    if (applier->working.command_format < SLACK_MEMBERS_FORMAT || user_id.size == 0) {
-        return;
-    }
-    const struct slack_change_number taken = {take_number(records)};
+    const struct slack_member_change change = {
+        .life = life,
+        .stored_id = stored_id,
+        .user_id = user_id,
+        .kind = has_joined ? SLACK_CHANGE_JOINED : SLACK_CHANGE_LEFT,
+    };
+    const struct slack_change_number taken = {append(records, change)};
     if (taken.number == 0) {
         return;
     }
@@ -53,17 +76,32 @@ void slack_note_member(struct record_access *records, uint64_t life, struct byte
     if (records_get(records, RECORD_KEY(slack_lease_record, &bot)).size > 0) {
         RECORDS_PUT(records, has_joined ? &taken : NULL, slack_bot_join_record, life, &bot);
     }
-    if (applier->command->kind == COMMAND_IMPORT_CHANNEL) {
-        return;
-    }
-    const struct bytes inviter = has_joined ? find_inviter(records, applier->command) : user_id;
+}
+
+void slack_note_new_channel(struct record_access *records, uint64_t life, struct bytes id,
+                            struct bytes creator_id)
+{
     const struct slack_member_change change = {
-        .time_ms = (uint64_t)applier->command->timestamp_ms,
-        .life = life,
-        .stored_id = stored_id,
-        .user_id = user_id,
-        .inviter_id = bytes_equal(inviter, user_id) ? (struct bytes){0} : inviter,
-        .has_joined = has_joined,
-    };
-    RECORDS_PUT(records, &change, slack_member_change_record, taken.number);
+        .life = life, .stored_id = id, .user_id = creator_id, .kind = SLACK_CHANGE_NEW_CHANNEL};
+    (void)append(records, change);
+}
+
+/* Apps greet a new person. So one who was imported is new only when they claim their account. */
+void slack_note_account(struct record_access *records, const struct account *before,
+                        const struct account *after)
+{
+    const uint64_t ungreeted = ACCOUNT_IS_BOT | ACCOUNT_IS_UNCLAIMED | ACCOUNT_IS_DISABLED;
+    const uint64_t shown = ACCOUNT_IS_DISABLED | ACCOUNT_IS_GUEST;
+    const bool is_created = before->id.size == 0;
+    const bool was_absent = is_created || (before->flags & ACCOUNT_IS_UNCLAIMED) != 0;
+    const bool is_new_person = was_absent && (after->flags & ungreeted) == 0;
+    const bool has_changed = !bytes_equal(before->name, after->name) ||
+                             !bytes_equal(before->avatar_version, after->avatar_version) ||
+                             ((before->flags ^ after->flags) & shown) != 0;
+    if (is_created || is_new_person || has_changed) {
+        const struct slack_member_change change = {.user_id = after->id,
+                                                   .kind = is_new_person ? SLACK_CHANGE_NEW_PERSON
+                                                                         : SLACK_CHANGE_ACCOUNT};
+        (void)append(records, change);
+    }
 }

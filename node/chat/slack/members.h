@@ -1,6 +1,6 @@
 /* Who has lately joined or left which channel, for Socket Mode (docs/design/slack-events.md). A
  * public channel has no entries for that, so all channels share one numbered list. It is written
- * only once some bot has connected. */
+ * only once some bot has connected. It also has new channels, and changes of accounts. */
 #ifndef RAFTOGRAM_CHAT_SLACK_MEMBERS_H
 #define RAFTOGRAM_CHAT_SLACK_MEMBERS_H
 
@@ -9,13 +9,21 @@
 #define SLACK_MEMBERS_FORMAT 12
 #define SLACK_MEMBER_CHANGES_MAX 1000000 /* then the oldest goes before its day is over */
 
+enum slack_change_kind {
+    SLACK_CHANGE_LEFT = 0,
+    SLACK_CHANGE_JOINED = 1,
+    SLACK_CHANGE_NEW_CHANNEL = 2, /* a public one; the user is its creator */
+    SLACK_CHANGE_NEW_PERSON = 3,  /* these two have no channel */
+    SLACK_CHANGE_ACCOUNT = 4,
+};
+
 struct slack_member_change {
     uint64_t time_ms;
     uint64_t life;
     struct bytes stored_id;
     struct bytes user_id;
     struct bytes inviter_id; /* empty: none */
-    uint64_t has_joined;
+    uint64_t kind;           /* enum slack_change_kind */
 };
 RECORD_TYPE(slack_member_change_record, struct slack_member_change, uint64_t number);
 
@@ -29,10 +37,16 @@ RECORD_TYPE(slack_bot_join_record, struct slack_change_number, uint64_t life,
 /* In SLACK_LANE_MEMBERS, whose sequences are the numbers of changes. */
 RECORD_TYPE(slack_member_position_record, struct slack_position, const struct reader_key *bot);
 
+struct account;
 struct record_access;
 
 /* For apply: the present command has somebody join or leave a channel that is not direct. */
 void slack_note_member(struct record_access *records, uint64_t life, struct bytes stored_id,
                        struct bytes user_id, bool has_joined);
+void slack_note_new_channel(struct record_access *records, uint64_t life, struct bytes id,
+                            struct bytes creator_id);
+/* `before` is zeroed for a new account. */
+void slack_note_account(struct record_access *records, const struct account *before,
+                        const struct account *after);
 
 #endif

@@ -70,7 +70,7 @@ static const struct record_field change_fields[] = {
     RECORD_INTERNAL(slack_member_change, stored_id, COMMAND_ID_BYTES_MAX),
     RECORD_FIELD(slack_member_change, user_id, COMMAND_ID_BYTES_MAX, MEANS_USER_ID),
     RECORD_FIELD(slack_member_change, inviter_id, COMMAND_ID_BYTES_MAX, MEANS_USER_ID),
-    RECORD_NUMBER(slack_member_change, has_joined),
+    RECORD_NUMBER(slack_member_change, kind),
 };
 
 const struct record_type slack_member_change_record = {

@@ -13,7 +13,7 @@
 
 /* ---- SetAppFeatures ---- */
 
-/* These two return NULL, or one line that says why the request is refused. */
+/* These return NULL, or one line that says why the request is refused. */
 static const char *list_shortcuts(const Raftogram__V1__AppFeatures *given, struct buf *out)
 {
     if (given->n_shortcuts > APP_SHORTCUTS_MAX) {
@@ -48,25 +48,41 @@ static const char *list_prompts(const Raftogram__V1__AppFeatures *given, struct 
     return NULL;
 }
 
+static const char *list_events(const Raftogram__V1__AppFeatures *given, struct buf *out)
+{
+    for (size_t i = 0; i < given->n_events; i++) {
+        if (i == APP_EVENTS_MAX || !app_is_optional_event(given->events[i])) {
+            return "events: at most three, of team_join, user_change and channel_created";
+        }
+        account_list_add(out, bytes_of_text(given->events[i]));
+    }
+    return NULL;
+}
+
 static const char *encode_change(struct features_change change,
                                  const Raftogram__V1__AppFeatures *given, struct buf *out)
 {
     struct buf shortcuts = {0};
     struct buf prompts = {0};
+    struct buf events = {0};
     const char *error = list_shortcuts(given, &shortcuts);
     if (error == NULL) {
         error = list_prompts(given, &prompts);
     }
-    change.features = (struct app_features){given->has_home != 0, given->is_assistant != 0,
-                                            bytes_of_text(given->description),
-                                            buf_bytes(&shortcuts), buf_bytes(&prompts)};
-    if (buf_failed(&shortcuts) || buf_failed(&prompts)) {
+    if (error == NULL) {
+        error = list_events(given, &events);
+    }
+    change.features = (struct app_features){
+        given->has_home != 0,  given->is_assistant != 0, bytes_of_text(given->description),
+        buf_bytes(&shortcuts), buf_bytes(&prompts),      buf_bytes(&events)};
+    if (buf_failed(&shortcuts) || buf_failed(&prompts) || buf_failed(&events)) {
         out->failed = true;
     } else if (error == NULL && !app_features_are_valid(&change.features)) {
         error = "features: the texts must be at most 8 KiB together";
     } else if (error == NULL) {
         features_change_encode(&change, out);
     }
+    buf_finish(&events);
     buf_finish(&prompts);
     buf_finish(&shortcuts);
     return error;
@@ -129,6 +145,7 @@ struct app_row {
     Raftogram__V1__Shortcut *shortcut_list[APP_SHORTCUTS_MAX];
     Raftogram__V1__SuggestedPrompt prompts[APP_PROMPTS_MAX];
     Raftogram__V1__SuggestedPrompt *prompt_list[APP_PROMPTS_MAX];
+    char *events[APP_EVENTS_MAX];
     struct buf record;
     struct buf description;
 };
@@ -168,6 +185,10 @@ static int load_row(struct chat *chat, char *bot_id, struct app_row *row)
         prompt->title = unconst(title.data);
         prompt->message = unconst(message.data);
         features->prompts[features->n_prompts++] = prompt;
+    }
+    features->events = row->events;
+    for (struct bytes name; account_list_next(&stored.events, &name);) {
+        features->events[features->n_events++] = unconst(name.data);
     }
     return buf_failed(&row->description) ? ERR_NOMEM : 0;
 }

@@ -1,8 +1,10 @@
-/* Decides which changes of members are events for a bot. Each is a batch of its own. */
+/* Decides which changes of chat/slack/members.h are events for a bot. Each is a batch. */
 #include "base/errors.h"
+#include "chat/app_features/features.h"
 #include "chat/messages/records.h"
 #include "chat/slack/members.h"
 #include "dispatch/access/moved.h"
+#include "services/channel_names/channel_names.h"
 #include "services/slack/relay_internal.h"
 
 #include <stdlib.h>
@@ -15,6 +17,15 @@ struct member_batch {
     char stored_id[COMMAND_ID_BYTES_MAX + 1];
     char user_id[COMMAND_ID_BYTES_MAX + 1];
     char inviter_id[COMMAND_ID_BYTES_MAX + 1];
+    char name[COMMAND_NAME_BYTES_MAX + 1];
+};
+
+static const enum slack_event_type event_types[] = {
+    [SLACK_CHANGE_LEFT] = SLACK_EVENT_LEFT,
+    [SLACK_CHANGE_JOINED] = SLACK_EVENT_JOINED,
+    [SLACK_CHANGE_NEW_CHANNEL] = SLACK_EVENT_NEW_CHANNEL,
+    [SLACK_CHANGE_NEW_PERSON] = SLACK_EVENT_NEW_PERSON,
+    [SLACK_CHANGE_ACCOUNT] = SLACK_EVENT_ACCOUNT,
 };
 
 /* Errors: ERR_NOT_FOUND (the bot is not in the channel, or was not yet), those of the store. */
@@ -34,13 +45,50 @@ static int find_channel(struct reading *reading, const struct slack_member_chang
     return rc == 0 && join.number > number ? ERR_NOT_FOUND : rc;
 }
 
+/* Errors: ERR_NOT_FOUND (the bot cannot see it, or it is no longer public), those of the store. */
+static int find_new_channel(struct reading *reading, const struct slack_member_change *change,
+                            char name[COMMAND_NAME_BYTES_MAX + 1])
+{
+    struct chat *chat = bot_chat(reading->bot);
+    const int rc = moved_find_listed(chat, reading->lister, change->stored_id, &reading->channel);
+    if (rc != 0) {
+        return rc;
+    }
+    if (channel_info_life(&reading->channel) != change->life ||
+        !bytes_equal(bytes_of_text(reading->channel.id), change->stored_id)) {
+        return ERR_NOT_FOUND;
+    }
+    return names_describe(chat, reading->lister, &reading->channel, name);
+}
+
+/* Hubot's adapter crashes on a user_change, which it does not subscribe to.
+ * Errors: ERR_NOT_FOUND (the event needs a subscription that the bot lacks), those of the store. */
+static int check_subscription(const struct bot *bot, uint64_t kind)
+{
+    static const char *const names[] = {[SLACK_CHANGE_NEW_CHANNEL] = "channel_created",
+                                        [SLACK_CHANGE_NEW_PERSON] = "team_join",
+                                        [SLACK_CHANGE_ACCOUNT] = "user_change"};
+    if (names[kind] == NULL) {
+        return 0;
+    }
+    struct buf memory = {0};
+    struct app_features features;
+    int rc =
+        CHAT_FIND(bot_chat(bot), &memory, &features, app_features_record, bytes_of_text(bot->id));
+    if (rc == 0 && !account_list_has(features.events, bytes_of_text(names[kind]))) {
+        rc = ERR_NOT_FOUND;
+    }
+    buf_finish(&memory);
+    return rc;
+}
+
 static char *copy_id(struct bytes id, char out[COMMAND_ID_BYTES_MAX + 1])
 {
     return id.size > 0 ? memcpy(out, id.data, id.size) : out;
 }
 
 static struct slack_batch *create_batch(const struct slack_member_change *change, uint64_t number,
-                                        uint32_t attempt)
+                                        uint32_t attempt, const char *name)
 {
     struct member_batch *made = calloc(1, sizeof(*made));
     if (made == NULL) {
@@ -54,9 +102,10 @@ static struct slack_batch *create_batch(const struct slack_member_change *change
     made->entry.timestamp_unix_ms = (int64_t)change->time_ms;
     made->entry.author_id = copy_id(change->user_id, made->user_id);
     made->batch.channel = &made->channel;
+    made->batch.origin_name = memcpy(made->name, name, strlen(name) + 1);
     made->batch.bytes = sizeof(*made);
     made->batch.events[made->batch.count++] = (struct slack_event){
-        .type = change->has_joined != 0 ? SLACK_EVENT_JOINED : SLACK_EVENT_LEFT,
+        .type = event_types[change->kind],
         .key = {.sequence = number, .lane = SLACK_LANE_MEMBERS},
         .attempt = attempt,
         .entry = &made->entry,
@@ -70,8 +119,20 @@ static int consider(struct reading *reading, struct slack_member_change change, 
                     uint32_t attempt, enum verdict *out)
 {
     const struct bot *bot = reading->bot;
-    if (change.has_joined != 0 || !bytes_equal(change.user_id, bytes_of_text(bot->id))) {
-        const int rc = find_channel(reading, &change, number);
+    int rc = check_subscription(bot, change.kind);
+    if (rc != 0) {
+        return rc;
+    }
+    const bool is_own = bytes_equal(change.user_id, bytes_of_text(bot->id));
+    char name[COMMAND_NAME_BYTES_MAX + 1] = "";
+    if (change.kind == SLACK_CHANGE_NEW_CHANNEL) {
+        rc = find_new_channel(reading, &change, name);
+        if (rc != 0) {
+            return rc;
+        }
+    } else if (change.kind == SLACK_CHANGE_JOINED ||
+               (change.kind == SLACK_CHANGE_LEFT && !is_own)) {
+        rc = find_channel(reading, &change, number);
         if (rc != 0) {
             return rc;
         }
@@ -81,7 +142,7 @@ static int consider(struct reading *reading, struct slack_member_change change, 
         *out = VERDICT_EXPIRED;
         return 0;
     }
-    reading->member_batch = create_batch(&change, number, attempt);
+    reading->member_batch = create_batch(&change, number, attempt, name);
     *out = VERDICT_ADDED;
     return reading->member_batch != NULL ? 0 : ERR_NOMEM;
 }
@@ -94,7 +155,8 @@ int reading_consider_member(struct reading *reading, uint64_t number, uint32_t a
     int rc =
         CHAT_FIND(bot_chat(reading->bot), &memory, &change, slack_member_change_record, number);
     *out = VERDICT_NO_EVENT;
-    if (rc == 0 && change.time_ms >= reading->bot->first_ms) {
+    if (rc == 0 && change.kind <= SLACK_CHANGE_ACCOUNT &&
+        change.time_ms >= reading->bot->first_ms) {
         rc = consider(reading, change, number, attempt, out);
     }
     buf_finish(&memory);

@@ -17,10 +17,12 @@ enum slack_event_type {
     SLACK_EVENT_REACTION,
     SLACK_EVENT_REMOVED_REACTION,
     SLACK_EVENT_MENTION,
-    /* Each of these two is alone in its batch. Its entry has only a time, and the member as author.
-     */
+    /* Each of these five is alone in its batch. Its entry has only a time, and a user as author. */
     SLACK_EVENT_JOINED,
     SLACK_EVENT_LEFT,
+    SLACK_EVENT_NEW_CHANNEL, /* `origin_name` is its name */
+    SLACK_EVENT_NEW_PERSON,  /* of these two, the frontend checks that the bot may see the user */
+    SLACK_EVENT_ACCOUNT,
     SLACK_EVENT_THREAD_START, /* only the frontend makes one, for `begins_thread` */
     SLACK_EVENT_COMMAND,
     SLACK_EVENT_PRESS, /* also the use of an element of a message */

@@ -197,7 +197,8 @@ const SOCKET_EVENTS = { MESSAGE: 'message', CHANGE: 'message_changed', DELETION:
   REMOVED_REACTION: 'reaction_removed', MENTION: 'app_mention', JOINED: 'member_joined_channel', LEFT: 'member_left_channel',
   COMMAND: 'slash_commands', PRESS: 'interactive', TYPED: 'interactive' };
 const SLACK_UNRELATED = 'api.test auth.test emoji.list team.info bots.info users.list users.info users.lookupByEmail views.open views.publish views.push views.update files.getUploadURLExternal'.split(' ');
-SLACK_UNRELATED.push('apps.manifest.validate', 'chat.deleteScheduledMessage', 'usergroups.list', 'usergroups.users.list', 'users.profile.get');
+SLACK_UNRELATED.push('apps.manifest.validate', 'chat.deleteScheduledMessage', 'usergroups.list', 'usergroups.users.list', 'users.profile.get',
+  'users.getPresence');
 
 // The same for IRC. `$` is the channel, and MSGID is one of its messages.
 const EVER = 'timestamp=2000-01-01T00:00:00.000Z timestamp=2999-01-01T00:00:00.000Z 50';

@@ -104,6 +104,7 @@ export const SLACK_CASES = {
     ({ request: { manifest: `display_information: {name: a}\nb: [${'{},'.repeat(21_000)}]` }, check: isOk, calls: CALLS }),
   'usergroups.list': (member) => largeGroups(member).then(() => ({ request: { include_users: true }, check: isOk, calls: CALLS })),
   'usergroups.users.list': (member) => largeGroups(member).then(([usergroup]) => ({ request: { usergroup }, check: isOk, calls: CALLS })),
+  'users.getPresence': onLargeTeam(([user]) => ({ user })),
   'users.profile.get': onLargeTeam(([user]) => ({ user })),
   'pins.list': onLargeMessage(2, {}),
   'pins.add': onLargeMessage(2, {}, 'already_pinned'),

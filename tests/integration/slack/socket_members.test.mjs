@@ -15,7 +15,7 @@ let team;
 before(async () => {
   team = await (await Team.create({
     size: 1,
-    auth: '    keeper: {channels: {"*": [read, send, create, manage]}, conversations: [create]}',
+    auth: '    keeper: {channels: {"*": [read, send, create, manage]}, conversations: [create]}\n    narrow: {channels: {narrow: [read]}}',
     extra: 'slack: {enabled: true}',
   })).start();
   for (const id of ['ann', 'bob']) users[id] = await team.join(id, ['keeper']);
@@ -112,6 +112,36 @@ test('changes wait for an absent app, also over a restart, and keep their event_
   await second.close();
   await call('bob', 'RemoveChannelMember', { channelId: 'later' });
   await expect(await connect(t, 'absent'), '-bob C');
+});
+
+// Karmabot greets people and joins channels by these, and slack-machine fills its cache. Hubot crashes on one.
+test('new people, changed accounts and new public channels are events for subscribers, and an import greets nobody', async (t) => {
+  const [hubot, narrow] = [await connect(t, 'hubot'), await connect(t, 'narrow')];
+  const subscribe = (botId, ...events) => call('root', 'SetAppFeatures', { botId, features: { events } });
+  await assert.rejects(subscribe('karma', 'link_shared'), /events: /);
+  await subscribe('narrow', 'channel_created');
+  await call('root', 'SetRoles', { userId: 'narrow', roles: ['narrow'] });
+  await (await connect(t, 'karma')).close();
+  await subscribe('karma', 'team_join', 'user_change', 'channel_created');
+  users.dan = await team.join('dan', ['keeper']);
+  await call('dan', 'SetProfile', { displayName: 'Søren' });
+  await call('root', 'ImportUser', { sourceKey: 'u', userId: 'old', roles: ['keeper'] });
+  await call('dan', 'CreatePrivateChannel', { name: 'secret' });
+  await call('dan', 'CreateChannel', { channelId: 'withdrawn' });
+  await call('dan', 'MakeChannelPrivate', { channelId: 'withdrawn', memberIds: ['ann'] });
+  await call('dan', 'CreateChannel', { channelId: 'fresh' });
+  const socket = await connect(t, 'karma');
+  const { channel } = (await socket.next('channel_created')).payload.event;
+  assert.deepEqual([channel.id, channel.name, channel.creator], [slackId('C', 'fresh'), 'fresh', slackId('U', 'dan')]);
+  const { user } = await callSlack(team.cluster.nodes[0], tokens.karma, 'users.info', { user: channel.creator });
+  assert.deepEqual(socket.envelopes[0].payload.event.user, user);
+  await call('root', 'SetDisabled', { userId: 'dan', isDisabled: true });
+  await socket.next('user_change', ({ payload }) => payload.event.user.deleted);
+  assert.deepEqual(socket.envelopes.map(({ payload: { event } }) => `${event.type} ${(event.user ?? event.channel).name}`),
+    ['team_join dan', 'user_change dan', 'user_change old', 'channel_created fresh', 'user_change dan']);
+  await call('hubot', 'CreateChannel', { channelId: 'narrow' });
+  assert.equal((await expect(hubot, '+hubot C')).length, 1);
+  assert.equal((await narrow.next('channel_created')).payload.event.channel.name, 'narrow');
 });
 
 test('a command goes to a live socket once, holds up no later one, and can be answered late', async (t) => {

@@ -9,6 +9,7 @@ import { ctl } from '../lib/ctl.mjs';
 import { exchange } from '../lib/http.mjs';
 import { saveSecret } from '../lib/logins.mjs';
 import { callSlack, slackId } from '../lib/slack.mjs';
+import { WsClient } from '../lib/websocket.mjs';
 import { SDK_TYPES, mismatches } from './sdk_types.mjs';
 
 const MANIFEST = join(ROOT, 'tests/fuzz/corpus/manifest/whole.yaml');
@@ -54,7 +55,7 @@ test('a manifest adds a whole app or none, and a changed one updates it', async 
   assert.deepEqual((await asRoot('ListCommands')).commands, [{ name: 'ship', hint: '[service]', description: 'Ships a service', botId: 'shipper' }]);
   assert.deepEqual(await features('shipper'), {
     shortcuts: [{ callbackId: 'ship_this', name: 'Ship this', description: 'Ships a service', isForMessage: true }],
-    hasHome: true, isAssistant: true, description: 'Ask me', prompts: [{ title: 'Status', message: 'What is out?' }],
+    hasHome: true, isAssistant: true, description: 'Ask me', prompts: [{ title: 'Status', message: 'What is out?' }], events: ['team_join'],
   });
 
   await asRoot('SetDisabled', { userId: 'shipper', isDisabled: true });
@@ -73,6 +74,14 @@ test('before format 12, a manifest with features creates no bot', async (t) => {
   t.after(() => older.destroy());
   assert.match((await app(older, ['add', '-manifest', MANIFEST, '-timeout', '2s'], 3)).stderr, /max_format/);
   await app(older, ['add', '-manifest', saveSecret(older.cluster.dir, 'bare.yaml', 'display_information: {name: Shipper}')]);
+});
+
+test('a person is active while they are connected', async (t) => {
+  assert.equal((await slack('users.getPresence', { user })).presence, 'away');
+  const { socket } = await WsClient.open(node.http, { headers: team.root });
+  t.after(() => socket.terminate());
+  await until('the presence', async () => (await callSlack(node, token, 'users.getPresence', { user })).presence === 'active');
+  assert.equal(await errorOf('users.getPresence', { user: slackId('U', 'nobody') }), 'user_not_found');
 });
 
 test('a profile has a picture and a time zone, and a response has scopes', async () => {

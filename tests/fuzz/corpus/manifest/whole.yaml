@@ -20,4 +20,4 @@ oauth_config:
 settings:
   socket_mode_enabled: true
   event_subscriptions:
-    bot_events: [app_mention, link_shared]
+    bot_events: [app_mention, link_shared, team_join, team_join]

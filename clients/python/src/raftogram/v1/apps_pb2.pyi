@@ -62,6 +62,7 @@ class AppFeatures(_message.Message):
     IS_ASSISTANT_FIELD_NUMBER: _builtins.int
     DESCRIPTION_FIELD_NUMBER: _builtins.int
     PROMPTS_FIELD_NUMBER: _builtins.int
+    EVENTS_FIELD_NUMBER: _builtins.int
     has_home: _builtins.bool
     is_assistant: _builtins.bool
     """a new message in its direct channel begins a thread"""
@@ -72,6 +73,10 @@ class AppFeatures(_message.Message):
     def prompts(self) -> _containers.RepeatedCompositeFieldContainer[Global___SuggestedPrompt]:
         """of an assistant, for a thread that has none of its own"""
 
+    @_builtins.property
+    def events(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """Which of Slack's events "team_join", "user_change" and "channel_created" it gets in Socket Mode."""
+
     def __init__(
         self,
         *,
@@ -80,10 +85,11 @@ class AppFeatures(_message.Message):
         is_assistant: _builtins.bool = ...,
         description: _builtins.str = ...,
         prompts: _abc.Iterable[Global___SuggestedPrompt] | None = ...,
+        events: _abc.Iterable[_builtins.str] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["description", b"description", "has_home", b"has_home", "is_assistant", b"is_assistant", "prompts", b"prompts", "shortcuts", b"shortcuts"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["description", b"description", "events", b"events", "has_home", b"has_home", "is_assistant", b"is_assistant", "prompts", b"prompts", "shortcuts", b"shortcuts"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
