@@ -26,15 +26,27 @@ static struct app_features find_features(struct record_access *records,
     return features;
 }
 
+/* A message is read later with its person's access, which only an account can tell. */
+static enum command_outcome check_shortcut(struct record_access *records,
+                                           const struct interaction *interaction)
+{
+    if (!has_shortcut(find_features(records, interaction).shortcuts, interaction)) {
+        return COMMAND_SHORTCUT_NOT_FOUND;
+    }
+    struct account person;
+    const bool has_account = account_is_id(interaction->user_id) &&
+                             records_get_account(records, interaction->user_id, &person);
+    return has_account || interaction->type == INTERACTION_SHORTCUT ? COMMAND_OK
+                                                                    : COMMAND_USER_NOT_FOUND;
+}
+
 enum command_outcome features_check_interaction(struct record_access *records,
                                                 const struct interaction *interaction)
 {
     switch (interaction->type) {
     case INTERACTION_SHORTCUT:
     case INTERACTION_MESSAGE_SHORTCUT:
-        return has_shortcut(find_features(records, interaction).shortcuts, interaction)
-                   ? COMMAND_OK
-                   : COMMAND_SHORTCUT_NOT_FOUND;
+        return check_shortcut(records, interaction);
     case INTERACTION_HOME_OPENED:
         return find_features(records, interaction).has_home != 0 ? COMMAND_OK : COMMAND_NO_HOME;
     case INTERACTION_MESSAGES_OPENED: {

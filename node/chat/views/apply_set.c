@@ -137,6 +137,20 @@ static bool take_response(struct pair_views *views, uint64_t trigger)
     return ledger_find(&views->ledger, LEDGER_MODAL, use->view_id) != NULL;
 }
 
+/* An app may respond by the modal's id. A submission that still counted as unanswered could not be
+ * evicted, and would fill the person's share. */
+static void close_modal(struct pair_views *views, uint64_t id, bool clears)
+{
+    const struct ledger_entry *modal = ledger_find(&views->ledger, LEDGER_MODAL, id);
+    for (size_t i = 0; modal != NULL && i < views->ledger.count; i++) {
+        struct ledger_entry *use = &views->ledger.entries[i];
+        if (use->kind == LEDGER_USE && (clears ? use->stack == modal->stack : use->view_id == id)) {
+            use->state = LEDGER_IDLE;
+        }
+    }
+    pair_views_close(views, id, clears);
+}
+
 static enum command_outcome change_view(struct pair_views *views, const struct view_change *change)
 {
     struct view view = {0};
@@ -164,7 +178,7 @@ static enum command_outcome change_view(struct pair_views *views, const struct v
         pair_views_put(views, view.id, &view);
         set_state(views, view.id, LEDGER_REJECTED);
     } else {
-        pair_views_close(views, view.id, change->operation == VIEW_CLEAR);
+        close_modal(views, view.id, change->operation == VIEW_CLEAR);
     }
     return COMMAND_OK;
 }

@@ -1,11 +1,15 @@
 /* GetViews. Every change of a pair wakes its waiting reads. */
+#include "auth/guest.h"
 #include "base/errors.h"
 #include "chat/records/record_queries.h"
 #include "dispatch/waits.h"
 #include "services/accounts/accounts.h"
+#include "services/guests/guests.h"
 #include "services/views/views_internal.h"
 
 #include <string.h>
+
+#define CONTACT_SLICES_MAX 8 /* about 3,000 channels of a guest */
 
 struct selection {
     enum view_side side;
@@ -34,14 +38,29 @@ static int select_stack(struct work *work, const Raftogram__V1__InteractionRespo
     return rc;
 }
 
-/* A disabled app has no Home. */
-static int select_home(struct work *work, struct bytes bot_id, struct selection *out)
+static int find_in_own_channels(const struct work *work, char *bot_id)
 {
+    struct contact_cursor cursor = {.skips_direct = true};
+    size_t found_count = 0;
+    int rc = ERR_BUSY;
+    for (size_t i = 0; rc == ERR_BUSY && i < CONTACT_SLICES_MAX; i++) {
+        rc = contacts_find(work, &cursor, &bot_id, 1, &found_count);
+    }
+    return (rc == 0 || rc == ERR_BUSY) && found_count == 0 ? ERR_NOT_FOUND : rc;
+}
+
+/* A disabled app has no Home, nor has one outside a guest's channels. */
+static int select_home(struct work *work, char *id, struct selection *out)
+{
+    const struct bytes bot_id = bytes_of_text(id);
     struct chat *chat = work->dispatch->chat;
     struct view home;
     struct account bot;
     out->pair = view_pair_of(bot_id, views_caller_id(work));
     int rc = views_find(chat, &out->pair, VIEW_HOME_ID, NULL, &home);
+    if (rc == 0 && principal_is_guest(work->call->caller.principal)) {
+        rc = find_in_own_channels(work, id);
+    }
     if (rc == 0) {
         rc = CHAT_FIND(chat, NULL, &bot, account_record, bot_id);
     }
@@ -141,9 +160,8 @@ static void read_views(struct work *work)
     if (selection.side == VIEW_FOR_APP) {
         rc = select_own(work, request, &selection);
     } else {
-        rc = request->trigger != NULL
-                 ? select_stack(work, request->trigger, &selection)
-                 : select_home(work, bytes_of_text(request->bot_id), &selection);
+        rc = request->trigger != NULL ? select_stack(work, request->trigger, &selection)
+                                      : select_home(work, request->bot_id, &selection);
         selection.should_wait = selection.version == request->after_version;
     }
     const uint64_t topic =

@@ -3,6 +3,7 @@
 #include "services/accounts/accounts.h"
 #include "services/apps/apps.h"
 #include "services/blocks/blocks.h"
+#include "services/guests/guests.h"
 #include "services/views/views_internal.h"
 
 static const Raftogram__V1__UseViewRequest *request_of(const struct work *work)
@@ -162,6 +163,9 @@ static bool plan(struct view_write *write)
                       &change->view_id) ||
         (change->view_id == VIEW_HOME_ID && change->operation != VIEW_USE_ELEMENT)) {
         return work_refuse(work, COMMAND_VIEW_NOT_FOUND);
+    }
+    if (change->view_id == VIEW_HOME_ID) {
+        contacts_expect_search(work);
     }
     int rc = views_read_ledger(work->dispatch->chat, &write->pair, &write->ledger);
     if (rc == 0 && is_repeat(write)) {

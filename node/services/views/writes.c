@@ -19,7 +19,7 @@ static void plan_and_submit(struct reader_job *job, struct reader *reader)
 {
     struct work *work = CONTAINER_OF(job, struct work, job);
     struct view_write *write = work->kept;
-    if (!write->plan(write)) {
+    if (!work_confirm_caller(work) || !write->plan(write)) {
         return;
     }
     struct buf value = {0};

@@ -213,6 +213,12 @@ test("a message shortcut shows the current text, with the person's access", asyn
   assert.equal(await outcome('app', 'ReadInteraction', trigger), GONE);
 });
 
+test('a message shortcut that could never be delivered is refused', async () => {
+  const { sequence } = await call('bob', 'SendMessage', { channelId: 'hall', payload: base64('hi') });
+  const withoutAccount = team.connect(node, team.operator, 'RunShortcut', { botId: 'app', callbackId: 'file', channelId: 'hall', sequence });
+  assert.equal(await outcomeOf(withoutAccount), 'NOT_FOUND USER_NOT_FOUND');
+});
+
 test('the responses to a command stay in its thread', async () => {
   const { ts } = await slack('chat.postMessage', { channel: 'hall', text: 'root' });
   const { sequence } = await lastOf('hall');
@@ -244,13 +250,15 @@ test('an app that was down gets the last submission of a closed modal, and no de
 });
 
 test('a guest uses only the apps in their channels', async () => {
+  assert.ok((await slack('views.publish', { user_id: 'bob', view: HOME })).ok);
   await call('root', 'SetGuest', { userId: 'bob', isGuest: true });
   await call('ann', 'AddChannelMembers', { channelId: 'hall', userIds: ['bob'] });
-  const attempt = async () => [(await call('bob', 'ListApps', {})).apps.length, await outcome('bob', 'OpenHome', { botId: 'app' }), await errorOf('views.publish', { user_id: 'bob', view: HOME })];
+  const attempt = async () => [(await call('bob', 'ListApps', {})).apps.length, (await call('bob', 'GetViews', { botId: 'app' })).views.length,
+    await outcome('bob', 'OpenHome', { botId: 'app' }), await errorOf('views.publish', { user_id: 'bob', view: HOME })];
   await call('app', 'LeaveChannel', { channelId: 'hall' });
-  assert.deepEqual(await attempt(), [0, 'FAILED_PRECONDITION NO_HOME', 'user_not_found']);
+  assert.deepEqual(await attempt(), [0, 0, 'FAILED_PRECONDITION NO_HOME', 'user_not_found']);
   await call('app', 'JoinChannel', { channelId: 'hall' });
-  assert.deepEqual(await attempt(), [1, 'OK', undefined]);
+  assert.deepEqual(await attempt(), [1, 1, 'OK', undefined]);
   await socket.next('app_home_opened', ({ payload }) => payload.event.user === slackId('U', 'bob'));
 });
 

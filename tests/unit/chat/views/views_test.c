@@ -141,6 +141,21 @@ static void test_a_full_share_keeps_submissions_and_lets_a_modal_close(void **st
     fixture_close(&f);
 }
 
+static void test_modals_that_the_app_closes_by_id_leave_the_share_free(void **state)
+{
+    struct fixture f;
+    open_team(&f);
+    add_app(&f);
+    for (uint64_t id = 1; id <= LEDGER_ENTRIES_MAX; id++) {
+        const uint64_t ms = id * 10000;
+        DONE(&f, later(ms, changing((struct view_change){VIEW_OPEN, id, id,
+                                                         .trigger_ms = NOW_MS + ms})));
+        DONE(&f, later(ms, by_ann(VIEW_USE_SUBMIT, id)));
+        DONE(&f, later(ms, changing((struct view_change){VIEW_CLOSE, .view_id = id})));
+    }
+    fixture_close(&f);
+}
+
 static void test_a_further_stack_closes_the_least_recently_used(void **state)
 {
     struct fixture f;
@@ -210,6 +225,7 @@ int main(void)
         cmocka_unit_test(test_an_abandoned_modal_and_its_values_are_erased_within_the_hour),
         cmocka_unit_test(test_the_person_keeps_a_modal_open),
         cmocka_unit_test(test_a_full_share_keeps_submissions_and_lets_a_modal_close),
+        cmocka_unit_test(test_modals_that_the_app_closes_by_id_leave_the_share_free),
         cmocka_unit_test(test_a_further_stack_closes_the_least_recently_used),
         cmocka_unit_test(test_openings_beyond_their_rate_are_not_stored),
         cmocka_unit_test(test_a_home_stays_until_its_app_is_erased),
