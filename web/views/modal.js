@@ -13,6 +13,7 @@ import { icon, make, setText } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { UNHELD } from '../lib/held_calls.js';
 import { memory } from '../lib/memory.js';
+import { tab } from '../store/state.js';
 
 /** @typedef {import('./view_feed.js').View} View */
 /** @typedef {import('../apps/interactions.js').Trigger} Trigger */
@@ -33,7 +34,8 @@ import { memory } from '../lib/memory.js';
  */
 
 const LABEL_EMOJI_MAX = 24;
-const KEEP_MS = 15 * 60000; // a stack closes after 55 minutes without a use
+const KEEP_MS = 5 * 60000; // a stack closes after 55 minutes without a use
+const KEEP_CHECK_MS = 30000;
 const ACKNOWLEDGED_MS = 1000;
 
 /** @type {(element: HTMLElement, text: string) => void} */
@@ -41,13 +43,22 @@ const setWords = (element, text) => element.replaceChildren(...wordNodes(text, {
 
 const newCallId = () => `${memory.browserId}-${newClientMessageId()}`;
 
+/** The next keys may be those of a password or a message, which the app must not get. */
+function isBusyElsewhere() {
+  const field = /** @type {HTMLInputElement | null} */ (document.querySelector(':is(input, textarea):focus:not(.blocks *)'));
+  return Boolean(field?.value || document.querySelector('dialog:modal:not(.app-dialog)'));
+}
+
 export class Modal {
   #options;
   /** @type {Page[]} */
   #pages = [];
   /** @type {Set<string>} closed here, which the cluster may not know yet */
   #closedIds = new Set();
+  /** @type {View[]} as the cluster has them */
+  #views = [];
   #version = 0;
+  #keptAtMs = Date.now();
   #isEnded = false;
   #isSent = false; // the app has all that was entered
   /** @type {Attempt | undefined} the latest */
@@ -59,9 +70,9 @@ export class Modal {
   #cancel = button('', () => this.#back());
   #submit = make('button', { type: 'submit', class: 'button primary' });
   #dialog;
-  #isInterrupting = document.querySelector('dialog:modal:not(.app-dialog)') !== null; // the next keys may be a password's
+  #isInterrupting = isBusyElsewhere();
 
-  /** @param {{client: import('../raftogram.js').Client, botId: string, channelId: string, controller: AbortController, onStored: (trigger: Trigger) => void}} options */
+  /** @param {{client: import('../raftogram.js').Client, trigger: Trigger, botId: string, channelId: string, controller: AbortController, onStored: (trigger: Trigger) => void}} options */
   constructor(options) {
     this.#options = options;
     const corner = Object.assign(button('', () => this.#dialog.close(), 'icon-button'), { ariaLabel: 'Close' });
@@ -78,7 +89,7 @@ export class Modal {
     // A browser lets a page refuse only every other `cancel`.
     this.#dialog.addEventListener('keydown', (event) => { if (event.key === 'Escape' && !isOfInputMethod(event)) this.#escape(event); });
     this.#dialog.addEventListener('cancel', (event) => { if (event.cancelable) this.#escape(event); });
-    const timer = setInterval(() => this.#report('KEEP'), KEEP_MS);
+    const timer = setInterval(() => this.#keep().catch(() => {}), KEEP_CHECK_MS);
     this.#dialog.addEventListener('close', () => {
       clearInterval(timer);
       options.controller.abort();
@@ -89,14 +100,22 @@ export class Modal {
   get #top() { return this.#pages[this.#pages.length - 1]; }
 
   /** @type {(views: View[], version: number) => void} */
-  show(views, version) {
-    if (version === this.#version || this.#closedIds.has(views[0].viewId)) return;
+  show(views, version) { if (version !== this.#version) this.#update(views, version); }
+
+  /** @type {(views: View[], version: number) => void} */
+  #update(views, version) {
+    if (version < this.#version || this.#isEnded || this.#closedIds.has(views[0].viewId)) return;
     this.#version = version;
+    this.#views = views;
     const before = this.#top?.view;
     this.#pages = views.filter(({ viewId }) => !this.#closedIds.has(viewId)).map((view) => this.#pageOf(view));
     const { view, surface } = this.#top;
-    const isAnswer = this.#attempt?.isSubmission && !view.isSubmitted;
-    if (isAnswer || view.viewId !== before?.viewId || (view.hash !== before.hash && !view.isSubmitted)) this.#attempt = undefined;
+    const { isSubmission, state } = this.#attempt ?? {};
+    // A change that has crossed a submission is no response to it.
+    const isUnstored = isSubmission && (state === 'sending' || state === 'failed');
+    const isAnswer = isSubmission && !isUnstored && !view.isSubmitted;
+    if (isAnswer || view.viewId !== before?.viewId || (view.hash !== before.hash && !view.isSubmitted && !isUnstored)) this.#attempt = undefined;
+    if (isAnswer && view.errors) this.#isSent = false;
     this.#draw();
     if (isAnswer || view.errors !== (before?.errors ?? '')) this.#complain(surface.reject(view.isSubmitted ? {} : parseObject(view.errors)).join(' '));
   }
@@ -170,8 +189,12 @@ export class Modal {
     this.#isSent = true;
     this.#showProgress();
     try {
-      const trigger = await whenConnected(this.#status, () => client.call('UseView', { viewId, ...use, clientMessageId }, { ...UNHELD, signal }));
+      const trigger = await whenConnected(this.#status, async () => {
+        await this.#repeatCloses();
+        return client.call('UseView', { viewId, ...use, clientMessageId }, { ...UNHELD, signal });
+      });
       attempt.state = 'waiting';
+      if (attempt.isSubmission) this.#reread(attempt).catch(() => {});
       onStored(trigger);
       for (const ms of [ACKNOWLEDGED_MS, SILENCE_MS]) setTimeout(() => this.#check(attempt, trigger, ms), ms);
     } catch (error) {
@@ -180,6 +203,14 @@ export class Modal {
     }
     this.#showProgress();
     return attempt.state === 'waiting';
+  }
+
+  /** @param {Attempt} attempt The app's response may have been shown before the call returned. */
+  async #reread(attempt) {
+    if (attempt !== this.#attempt || this.#top.view.isSubmitted) return;
+    const { client, trigger } = this.#options;
+    const { views, version } = await client.call('GetViews', { trigger }, UNHELD);
+    if (attempt === this.#attempt && views.length > 0) this.#update(views, Number(version));
   }
 
   /** @type {(attempt: Attempt, trigger: Trigger, ms: number) => Promise<void>} An app may acknowledge an element, and change nothing. */
@@ -207,7 +238,8 @@ export class Modal {
 
   /** @param {'CLOSE' | 'CLEAR'} operation It takes effect here at once. If the call fails, the views expire. */
   #close(operation) {
-    this.#report(operation);
+    const { viewId } = this.#top.view;
+    if (!this.#isEnded) whenConnected(null, () => this.#report(viewId, operation)).catch(() => {});
     for (const { view, closing } of this.#pages.splice(operation === 'CLEAR' ? 0 : -1)) {
       this.#closedIds.add(view.viewId);
       closing.abort();
@@ -215,9 +247,20 @@ export class Modal {
     this.#attempt = undefined;
   }
 
-  /** @param {'CLOSE' | 'CLEAR' | 'KEEP'} operation */
-  #report(operation) {
-    const request = { viewId: this.#top.view.viewId, operation, clientMessageId: newCallId() };
-    if (!this.#isEnded) whenConnected(null, () => this.#options.client.call('UseView', request, UNHELD)).catch(() => {});
+  /** The cluster takes a submission only from the top of its stack, and keeps the whole stack. */
+  async #repeatCloses() {
+    for (const { viewId } of this.#views) if (this.#closedIds.has(viewId)) await this.#report(viewId, 'CLOSE');
   }
+
+  /** By the wall clock, because timers stand still while the device sleeps. */
+  async #keep() {
+    if (this.#isEnded || !tab.isConnected) return;
+    await this.#repeatCloses();
+    if (Math.abs(Date.now() - this.#keptAtMs) < KEEP_MS) return;
+    await this.#report(this.#top.view.viewId, 'KEEP');
+    this.#keptAtMs = Date.now();
+  }
+
+  /** @type {(viewId: string, operation: 'CLOSE' | 'CLEAR' | 'KEEP') => Promise<unknown>} */
+  #report(viewId, operation) { return this.#options.client.call('UseView', { viewId, operation, clientMessageId: newCallId() }, UNHELD); }
 }

@@ -26,20 +26,22 @@ export class Triggers {
     for (const oldest of [...this.#expected.add(controller)].slice(0, -EXPECTED_MAX)) oldest.abort();
     /** @type {Modal | undefined} */
     let modal;
+    let isByApp = false;
     try {
       for await (const { views, version } of viewFeed(client, { trigger }, controller.signal)) {
         const [root] = views;
+        isByApp = version > 0; // an expired stack has no version
         if (!modal && root && !this.#rootIds.has(root.viewId) && !tab.isLocked) {
           this.#expected.delete(controller);
           this.#interactions.answer(({ stored }) => stored?.channelId === trigger.channelId && stored.sequence === Number(trigger.sequence));
           this.#rootIds.add(root.viewId);
           controller.signal.addEventListener('abort', () => this.#rootIds.delete(root.viewId));
-          modal = new Modal({ client, botId: root.botId, channelId, controller, onStored: (next) => this.expect(next, channelId) });
+          modal = new Modal({ client, trigger, botId: root.botId, channelId, controller, onStored: (next) => this.expect(next, channelId) });
         }
         if (modal && root) modal.show(views, version);
         else if (modal || version > 0 || performance.now() > endMs) break;
       }
-      modal?.end(true);
+      modal?.end(isByApp);
     } catch {
       modal?.end(false);
     }

@@ -133,3 +133,78 @@ test('a message shortcut says what the app will see, and a command keeps its thr
   await page.getByRole('option', { name: 'Report a problem' }).click();
   await app.next('shortcut');
 });
+
+// Opens a form in a page whose calls go through `window.intercept`, once that is set.
+async function openForm(prepare) {
+  const page = await scene.open(scene.ann, '#general');
+  await page.evaluate(async () => {
+    const { client } = await window.importApp();
+    const call = client.call.bind(client);
+    client.call = (...args) => window.intercept?.(args[1] ?? {}, () => call(...args)) ?? call(...args);
+  });
+  await say(page, '/ticket');
+  const { trigger } = await app.next();
+  await prepare?.(page);
+  const { viewId } = await setView('OPEN', { trigger, content: modal('One', FIELDS[0], actions(button('More'))) });
+  await see(page, '.app-dialog h2', 'One');
+  return { page, viewId };
+}
+
+test('a late modal does not take the rest of a message', async () => {
+  const { page } = await openForm(async (typing) => {
+    await typing.waitForFunction(() => document.querySelector('#composer-text').value === '');
+    await typing.fill('#composer-text', 'Between us,');
+  });
+  await page.keyboard.type(' I quit');
+  assert.equal(await field(page, 'Title').inputValue(), '');
+});
+
+test('a modal is submitted after a lost close of the one above, and shows a response that overtakes the call', async () => {
+  const { page, viewId } = await openForm();
+  await field(page, 'Title').fill('Lift');
+  await press(page, 'More', '.app-dialog');
+  await setView('PUSH', { trigger: (await app.next('view_element')).trigger, content: modal('Two') });
+  await page.evaluate(() => { window.intercept = ({ operation }) => (operation === 'CLOSE' ? Promise.reject(new Error('lost')) : null); });
+  await press(page, 'Back', '.app-dialog');
+  await page.evaluate(() => { window.intercept = ({ operation }, call) => (operation === 'SUBMIT' ? new Promise((done) => { window.release = done.bind(null, call()); }) : null); });
+  await press(page, 'File', '.app-dialog');
+  await setView('REJECT', { trigger: (await app.next('view_submission')).trigger, errors: JSON.stringify({ Title: 'Which one?' }) });
+  await see(page, '.block-error', 'Which one?');
+  await page.evaluate(() => window.release());
+  await page.locator('.app-foot .bot-progress[data-state=answered]').waitFor({ state: 'attached' });
+  await setView('CLEAR', { viewId });
+  await see(page, '.app-dialog', 'can no longer be sent');
+});
+
+test('an update that crosses a submission does not hide its failure', async () => {
+  const { page, viewId } = await openForm();
+  await page.evaluate(() => { window.intercept = ({ operation }, call) => (operation === 'SUBMIT' ? new Promise((done) => { window.release = done; }).then(call) : null); });
+  await field(page, 'Title').fill('Lift');
+  await press(page, 'File', '.app-dialog');
+  await setView('UPDATE', { viewId, content: modal('Two', FIELDS[0], input('Floor', 'plain_text_input')) });
+  await see(page, '.app-dialog h2', 'Two');
+  await page.evaluate(() => window.release());
+  await see(page, '.app-foot', 'That did not work');
+});
+
+test('a modal is kept soon after the device wakes, and its text outlasts its expiry', async () => {
+  const { page, viewId } = await openForm((sleeper) => sleeper.evaluate(() => {
+    const { setInterval: repeat } = window;
+    window.setInterval = (tick, ms) => repeat(tick, ms <= 60000 ? 50 : ms);
+  }));
+  await field(page, 'Title').fill('An hour of work');
+  await press(page, 'More', '.app-dialog');
+  await app.next('view_element');
+  await page.evaluate(() => {
+    const { now } = Date;
+    Date.now = () => now() + 50 * 60000;
+    window.intercept = ({ operation, afterVersion }) => {
+      window.isKept ||= operation === 'KEEP';
+      return window.isKept && Number(afterVersion) > 0 ? Promise.resolve({ views: [], version: '0' }) : null;
+    };
+  });
+  await page.waitForFunction(() => window.isKept);
+  await setView('UPDATE', { viewId, content: modal('Two', FIELDS[0]) }); // ends the read that waits
+  await see(page, '.app-dialog', 'can no longer be sent');
+  assert.equal(await field(page, 'Title').inputValue(), 'An hour of work');
+});
