@@ -6,7 +6,6 @@
 #include "chat/accounts/addresses.h"
 #include "chat/guests/guest.h"
 #include "chat/push/push.h"
-#include "chat/slack/members.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -264,7 +263,6 @@ void records_put_account(struct record_access *records, const struct account *be
         index_end(records, before, false);
         index_end(records, after, true);
     }
-    slack_note_account(records, before, after);
     RECORDS_PUT(records, after, account_record, after->id);
 }
 

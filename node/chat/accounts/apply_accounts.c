@@ -17,6 +17,7 @@
 #include "chat/mail/mail.h"
 #include "chat/scheduled/apply_list.h"
 #include "chat/second_factor/apply_second_factor.h"
+#include "chat/slack/members.h"
 
 #include <string.h>
 
@@ -120,6 +121,7 @@ static void create_account(struct step *step, struct bytes id, struct bytes role
     };
     records_put_account(&step->records, NULL, &step->account);
     events_note_new_account(&step->records, step->command, &step->account);
+    slack_note_account(&step->records, &(struct account){0}, &step->account);
     attention_note_account(&step->records, id, (flags & (ACCOUNT_IS_BOT | ACCOUNT_IS_GUEST)) == 0);
     records_restrict(&step->records, id);
     end_invites(step, id);
@@ -130,6 +132,7 @@ static void update_account(struct step *step, const struct account *after)
     if (step->account.email.size > 0 && !account_has_email(&step->account, after->email)) {
         addresses_release(&step->records, &step->account);
     }
+    slack_note_account(&step->records, &step->account, after);
     records_put_account(&step->records, &step->account, after);
     step->account = *after;
 }

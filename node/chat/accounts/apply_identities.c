@@ -5,6 +5,7 @@
 #include "chat/apps/apply_apps.h"
 #include "chat/mail/apply_mail.h"
 #include "chat/second_factor/apply_second_factor.h"
+#include "chat/slack/members.h"
 
 #include <string.h>
 
@@ -128,5 +129,6 @@ void records_erase_account(struct record_access *records, const struct account *
     records_put(records, RECORD_KEY(ticket_record, account->id), none);
     records_end_tokens(records, account->id, (struct records_choice){0});
     records_replace_addressed_invite(records, account->id, none);
+    slack_note_account(records, account, &erased);
     records_put_account(records, account, &erased);
 }
