@@ -443,7 +443,7 @@ static void attempt(struct delivery *delivery)
 {
     struct subscriber subscriber;
     delivery->posted = delivery->waiting;
-    delivery->posted.range.after = most(delivery->posted.range.after, delivery->done_sequence);
+    push_wish_skip(&delivery->posted, delivery->done_sequence);
     delivery->waiting.since_ms = 0;
     int rc = find_subscriber(delivery->deliveries, &delivery->key.id, &subscriber);
     if (rc == 0 && push_is_over(&subscriber.subscription, delivery->deliveries->term->now_ms)) {

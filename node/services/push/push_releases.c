@@ -59,10 +59,7 @@ static int find_wish(void *context, const struct push_route *route, struct push_
         release->found_ms = own_ms;
     }
     out->since_ms = own_ms;
-    if (release->found_after > out->range.after) {
-        out->range.look_back += release->found_after - out->range.after;
-        out->range.after = release->found_after;
-    }
+    push_wish_skip(out, release->found_after);
     return 0;
 }
 

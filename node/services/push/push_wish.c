@@ -18,6 +18,14 @@ void push_wish_merge(struct push_wish *wish, const struct push_wish *more)
     wish->range.look_back = MAX(wish->range.look_back, more->range.look_back);
 }
 
+void push_wish_skip(struct push_wish *wish, uint64_t sequence)
+{
+    if (sequence > wish->range.after) {
+        wish->range.look_back += sequence - wish->range.after;
+        wish->range.after = sequence;
+    }
+}
+
 uint64_t push_wish_hold_back(const struct push_wish *wish, uint64_t position_ms)
 {
     return wish->since_ms == 0 || wish->is_resumed ? position_ms : MIN(wish->since_ms, position_ms);

@@ -17,6 +17,8 @@ struct push_wish {
 
 /* Widens `wish` to cover `more`, which is of the same channel. It keeps its `stored_id`. */
 void push_wish_merge(struct push_wish *wish, const struct push_wish *more);
+/* Leaves out the entries up to `sequence`. An answer that begins among them may still end in it. */
+void push_wish_skip(struct push_wish *wish, uint64_t sequence);
 /* Returns the position, moved back to before the wish. A resumed wish does not move it, since the
  * log's backlog covers that. */
 uint64_t push_wish_hold_back(const struct push_wish *wish, uint64_t position_ms);
