@@ -79,9 +79,8 @@ export class Notices {
     const isMuted = this.#memory.isMuted(channelId);
     const tellsAll = channels.get(channelId)?.isDirect || (this.#memory.noticeLevelIn(channelId) === 'all' && !isAttended());
     const isCounted = !message.isThreadOnly && channels.isListed(channelId) && !isMuted && (reason !== 'REPLY' || tellsAll);
-    const isOld = !message.isStreaming && Number(message.timestampUnixMs) < Date.now() - RECENT_MS;
     const passesMute = reason === 'MENTION' && this.#isPushed; // as it does for push
-    if (isCounted || isOld || !areNoticesOn() || (isMuted && !passesMute)) return;
+    if (isCounted || !areNoticesOn() || (isMuted && !passesMute) || !await this.#isRecent(channelId, message)) return;
     const [me, sequence, place] = [this.#person.name, Number(message.sequence), placeOf(channelId, message)];
     const isOpen = message.isThreadOnly ? threadInAddress() === Number(message.threadSequence) : true;
     const isInView = isAttended() && channelId === this.#openChannelId && isOpen;
@@ -98,6 +97,14 @@ export class Notices {
     const body = `${author}: ${attributedWords({ message: { ...message, text }, editorId }, TEXT_MAX) || 'a new message'}`;
     const notice = this.#notify(`${author} ${reason === 'REPLY' ? 'replies' : 'mentions you'} in ${label}`, { body, tag: place, data: place });
     this.#inboxShown.set(place, { channelId, notice, text });
+  }
+
+  // A streamed answer counts from its end. In the inbox it looks like any edited message, which has no payload.
+  async #isRecent(channelId, message) {
+    const isRecent = ({ timestampUnixMs }) => Number(timestampUnixMs) >= Date.now() - RECENT_MS;
+    if (isRecent(message) || message.payload || message.text) return isRecent(message);
+    const { messages } = await this.#client.call('ReadRelated', { channelId, targetSequences: [message.sequence] }, { retry: true });
+    return isRecent(messages.find(({ isStreamEnd }) => isStreamEnd) ?? message);
   }
 
   async #isSilent(me) { return (await Promise.all([isQuiet(me), isOutsideHours(this.#client)])).includes(true); }
@@ -190,14 +197,15 @@ export class Notices {
     await groups.loadMentioned(news);
     const mention = news.find((message) => isDirect || isAddressed(directory.asReadBy(message, me), me));
     if (news.length === 0) return;
-    const chosen = await this.#claims.inTurn(me, channelId, async ({ all, ordinary }) => {
+    const entry = await this.#claims.inTurn(me, channelId, async ({ all, ordinary }) => {
       const done = Math.max(all, this.#readUpTo(channel));
       const wantsAll = this.#memory.noticeLevelIn(channelId) === 'all' && !isAttended();
       const message = Number(mention?.sequence) > done ? mention
         : wantsAll && Number(news[0].sequence) > Math.max(done, ordinary) ? news[0] : null;
       if (message) await this.#claims.claim(me, channelId, 'all', Number(news[0].sequence));
-      return message?.isStreamEnd ? { ...message, sequence: message.targetSequence } : message;
+      return message;
     });
+    const chosen = entry?.isStreamEnd ? { ...entry, sequence: entry.targetSequence } : entry;
     if (!chosen || await this.#isSilent(me)) return;
     const range = { first: Number(news.at(-1).sequence), last: Number(news[0].sequence) };
     if (await this.#hasSounded({ channelId, sequence: Number(chosen.sequence), range, tag: channelId })) return;
@@ -208,7 +216,7 @@ export class Notices {
     let title = labelOf({ ...channel, name: channel.name || channelId });
     if (isReminder(chosen)) title = 'Reminder';
     else if (isDirect) title = `${author} writes to you${channel.memberIds.length > 2 ? ' and others' : ''}`;
-    else if (chosen === mention) title = `${author} mentions you in ${title}`;
+    else if (entry === mention) title = `${author} mentions you in ${title}`;
     const words = attributedWords({ message: chosen, editorId: chosen.editorId }, TEXT_MAX);
     const notice = this.#notify(title, { body: `${author}: ${words || 'a new message'}`, tag: channelId, data: placeOf(channelId, chosen), renotify: true });
     this.#shown.set(channelId, { notice, sequence: Number(chosen.sequence), checked, isChecking: false, isThreadOnly: chosen.isThreadOnly });

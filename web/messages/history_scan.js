@@ -29,7 +29,13 @@ export async function scanHistory(client, channelId, after, last) {
   const messages = [];
   /** @type {Map<string | undefined, Message>} */
   const edits = new Map();
+  /** @type {Message[]} */
+  const ends = [];
   const changed = new Set();
+  const currentOf = (/** @type {Message} */ version, /** @type {string | undefined} */ sequence) => {
+    const newest = edits.get(sequence) ?? version;
+    return { text: newest.text, mentioned: newest.mentioned, editorId: editorOf(newest, version) };
+  };
   let end = last;
   for (let pages = 0; end > after && pages < PAGES_MAX; pages += 1) {
     const params = { channelId, encoding: /** @type {const} */ ('text'), beforeSequence: String(end + 1), limit: Math.min(PAGE, end - after) };
@@ -38,12 +44,11 @@ export async function scanHistory(client, channelId, after, last) {
     for (const message of page.messages.reverse()) {
       if (message.kind === 'EDIT' && !edits.has(message.targetSequence)) edits.set(message.targetSequence, message);
       if (message.kind === 'EDIT' || message.kind === 'DELETE') changed.add(Number(message.targetSequence));
+      if (message.isStreamEnd && Number(message.targetSequence) <= after) ends.push({ ...message, ...currentOf(message, message.targetSequence) });
       if (!isPlain(message) || message.isDeleted || Number(message.sequence) <= after) continue;
-      const newest = edits.get(message.sequence) ?? message;
-      messages.push({ ...message, text: newest.text, mentioned: newest.mentioned, editorId: editorOf(newest, message), ...message.isStreaming && { isStreaming: newest === message } });
+      messages.push({ ...message, ...currentOf(message, message.sequence), ...message.isStreaming && { isStreaming: !edits.has(message.sequence) } });
     }
   }
-  const ends = [...edits.values()].filter(({ isStreamEnd, targetSequence }) => isStreamEnd && Number(targetSequence) <= after);
   return { messages, ends, changed, isWhole: end <= after };
 }
 

@@ -2,6 +2,7 @@
 // Long: waits for a reconnection.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { until } from '../../integration/lib/cluster.mjs';
 import { addApp, section } from '../lib/block_kit.mjs';
 import { say } from '../lib/browser.mjs';
 import { RETRY, office, press, see } from '../lib/office.mjs';
@@ -64,20 +65,41 @@ test('a question opens its thread, where the answer grows through a reload and a
 test('the tab notifies once of each answer, with its final text', async () => {
   const page = await scene.open(scene.ann, '#general');
   await page.addInitScript(() => {
-    window.notices = [];
-    window.Notification = class { static permission = 'granted'; constructor(title, { body }) { window.notices.push(body); } };
+    Object.assign(window, { notices: [], titles: [] });
+    window.Notification = class { static permission = 'granted'; constructor(title, { body }) { window.notices.push(body); window.titles.push(title); } };
   });
   await page.evaluate(async () => { (await window.importApp()).memory.wantsNotices = true; });
   await page.reload();
   await scene.channel('other');
   const notified = (text) => page.waitForFunction((end) => window.notices.some((body) => body.endsWith(end)), text);
-  await see(page, '#sidebar', 'other');
+  const notices = () => page.evaluate(() => window.notices);
+  // The code that notifies is loaded late.
+  const witness = async () => {
+    const { length } = await notices();
+    await until('a notice', async () => {
+      await scene.bob.call('SendMessage', { channelId: 'other', text: '@ann witness' });
+      return (await notices()).length > length;
+    });
+  };
+  await witness();
   const answers = [await start('Direct'), await start('In a thread', { targetSequence: (await scene.ann.call('SendMessage', { channelId, text: '?' })).sequence, inThread: true })];
-  await scene.bob.call('SendMessage', { channelId: 'other', text: '@ann witness' });
-  await notified('witness');
+  await witness();
   for (const [i, answer] of answers.entries()) {
     await app.call('StopStream', { ...answer, text: ` ${i}` });
     await notified(` ${i}`);
   }
-  assert.deepEqual((await page.evaluate(() => window.notices)).slice(1), ['Help desk: Direct 0', 'Help desk: In a thread 1']);
+  assert.deepEqual((await notices()).filter((body) => !body.endsWith('witness')), ['Help desk (bot): Direct 0', 'Help desk (bot): In a thread 1']);
+
+  // The tab learns of this end together with a later edit.
+  const mention = { ...await start('Hello', { channelId: 'other' }), channelId: 'other' };
+  const slow = await start('Slow', { targetSequence: answers[1].sequence, inThread: true });
+  await witness();
+  await app.call('SendMessages', { messages: ['@ann', '@ann done'].map((text) => ({ channelId: 'other', kind: 'EDIT', targetSequence: mention.sequence, text })) });
+  await notified(' done');
+  assert.match(await page.evaluate(() => window.titles.at(-1)), /mentions you/);
+
+  // To the tab, this answer has begun over five minutes ago.
+  await page.evaluate((nowMs) => { Date.now = () => nowMs; }, Date.now() + 5 * 60000 - 1);
+  await app.call('StopStream', { ...slow, text: ' indeed' });
+  await notified('Slow indeed');
 });
