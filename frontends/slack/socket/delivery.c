@@ -64,12 +64,14 @@ static void send_next(struct socket *socket, json_t *message, json_t *previous)
 
 static bool is_message(const struct slack_event *event)
 {
-    return event->type == SLACK_EVENT_MESSAGE || event->type == SLACK_EVENT_MENTION;
+    return event->type == SLACK_EVENT_MESSAGE ||
+           (event->type == SLACK_EVENT_MENTION && event->target == NULL);
 }
 
 static bool needs_target(const struct slack_event *event)
 {
     return event->type == SLACK_EVENT_CHANGE ||
+           (event->type == SLACK_EVENT_MENTION && event->target != NULL) ||
            (event->type == SLACK_EVENT_PRESS && event->target != NULL &&
             event->target->subject_case == RAFTOGRAM__V1__STORED_MESSAGE__SUBJECT__NOT_SET);
 }

@@ -128,7 +128,7 @@ static json_t *message_json(const struct slack_batch *batch, const struct slack_
         return json_pack("{s:s, s:b, s:O, s:O}", "subtype", "message_changed", "hidden", true,
                          "message", message, "previous_message", previous);
     }
-    if (event->type == SLACK_EVENT_MENTION && event->entry->n_files > 0) {
+    if (event->type == SLACK_EVENT_MENTION && json_object_get(message, "files") != NULL) {
         (void)json_object_del(message, "subtype"); /* only a `message` is a file_share */
     }
     return json_incref(message);
@@ -161,12 +161,14 @@ static json_t *event_json(const struct slack_batch *batch, const struct slack_ev
         json_object_set_new(message, "thread_ts", json_string(ts.text)) != 0) {
         return NULL;
     }
+    const struct slack_ts message_ts =
+        is_mention && event->target != NULL ? slack_ts_of(batch->ts_offset, event->target) : ts;
     return slack_merge(message_json(batch, event, message, previous),
                        json_pack("{s:s, s:s, s:s*, s:s, s:s}", "type",
                                  is_mention ? "app_mention" : "message", "channel",
                                  slack_channel_id(batch->channel).text, "channel_type",
                                  is_mention ? NULL : slack_channel_type(batch->channel), "ts",
-                                 ts.text, "event_ts", ts.text));
+                                 message_ts.text, "event_ts", ts.text));
 }
 
 /* Takes ownership of `json`. */

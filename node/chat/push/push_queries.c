@@ -59,10 +59,7 @@ int chat_find_push_account(struct chat *chat, const struct reader_key *reader, s
 
 static bool is_news(const struct message *message, struct bytes user_id)
 {
-    const enum stream_part part = stream_part_of(message_extras(message));
-    const bool is_complete =
-        message->kind == MESSAGE_PLAIN ? part != STREAM_PART_START : part == STREAM_PART_END;
-    return is_complete && !message->is_deleted && !message->is_thread_only &&
+    return stream_is_whole_message(message) && !message->is_deleted && !message->is_thread_only &&
            !message_is_imported(message) && !message_is_aside(message) &&
            (user_id.size == 0 || message->is_from_hook || message_is_reminder(message) ||
             (!bytes_equal(message_author_id(message), user_id) &&

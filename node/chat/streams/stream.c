@@ -5,6 +5,7 @@
 #include "chat/channels/claims.h"
 #include "chat/command_fields.h"
 #include "chat/record_codec.h"
+#include "store/message.h"
 
 /* UTF-8 has none of these bytes, so a reader can tell whether a piece begins at an offset. */
 enum { PIECE_MARK = 0xf8, PIECE_FLAGS = 0x03, CHUNKS_MARK = 0xff };
@@ -15,6 +16,12 @@ enum stream_part stream_part_of(struct bytes extras)
     return extras.size > 0 && message_extras_decode(extras, &decoded)
                ? (enum stream_part)decoded.stream_part
                : STREAM_PART_NONE;
+}
+
+bool stream_is_whole_message(const struct message *entry)
+{
+    const enum stream_part part = stream_part_of(message_extras(entry));
+    return entry->kind == MESSAGE_PLAIN ? part != STREAM_PART_START : part == STREAM_PART_END;
 }
 
 void stream_log_add(struct buf *log, const struct stream_piece *piece)

@@ -51,7 +51,11 @@ static inline uint64_t streams_topic(uint64_t life)
     return hub_topic_of(RECORD_PREFIX(stream_record, life));
 }
 
+struct message;
+
 enum stream_part stream_part_of(struct bytes extras);
+/* True for the entry that first has a message's whole text: the MESSAGE, or a stream's end. */
+bool stream_is_whole_message(const struct message *entry);
 
 /* ---- the log ---- */
 

@@ -8,6 +8,7 @@
 #include "base/text_file.h"
 #include "chat/files/file.h"
 #include "chat/scheduled/reminder.h"
+#include "chat/streams/stream.h"
 #include "dispatch/handler.h"
 #include "json/json.h"
 
@@ -23,7 +24,7 @@ bool hook_request_is_wanted(uint64_t kind, const struct message *message)
     }
     /* Slack rejects a blank text, as does an incoming hook. */
     return kind != HOOK_SLACK ||
-           (message->kind == MESSAGE_PLAIN && !message->is_from_hook && !message->is_deleted &&
+           (stream_is_whole_message(message) && !message->is_from_hook && !message->is_deleted &&
             (text_trim(message_payload(message)).size > 0 || message->files_size > 0));
 }
 

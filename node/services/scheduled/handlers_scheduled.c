@@ -58,6 +58,9 @@ static const char *find_error(const Raftogram__V1__ScheduleMessageRequest *reque
     if (message->kind != RAFTOGRAM__V1__MESSAGE_KIND__MESSAGE) {
         return "only a MESSAGE can be scheduled";
     }
+    if (message->is_streaming) {
+        return "a streamed answer cannot be scheduled";
+    }
     const bool has_place = message->channel_id[0] != '\0' || message->target_sequence != 0 ||
                            message->about_channel_id[0] != '\0';
     return request->is_reminder &&

@@ -7,6 +7,7 @@
 #include "chat/messages/records.h"
 #include "chat/records/record_type.h"
 #include "chat/slack/members.h"
+#include "chat/streams/stream_queries.h"
 #include "services/slack/relay_internal.h"
 
 #include <stdio.h>
@@ -133,7 +134,7 @@ static int open_for_mentions(const struct arrival *arrival)
         }
         for (size_t i = 0; i < page->count; i++) {
             const struct message *message = page->messages[i];
-            struct bytes ids = message->kind == MESSAGE_PLAIN && message->mentions_size > 0
+            struct bytes ids = message->mentions_size > 0 && stream_is_whole_message(message)
                                    ? message_mentions(message).user_ids
                                    : (struct bytes){0};
             for (struct bytes id; account_list_next(&ids, &id);) {
@@ -261,7 +262,8 @@ static int survey_item(void *context, struct bytes key, struct bytes stored_id)
         record_key_copy(key, &bot->survey.after_item) != 0) {
         return ERR_CORRUPT;
     }
-    bot->survey.old_count += parts.time_ms + SLACK_EVENT_MS < bot->relay->now_ms;
+    const bool is_old = parts.time_ms + SLACK_EVENT_MS < bot->relay->now_ms;
+    bot->survey.old_count += is_old;
     if (parts.time_ms < bot->first_ms || bot->survey.old_count > OLD_ITEMS_MAX) {
         return ERR_CLOSED;
     }
@@ -270,7 +272,10 @@ static int survey_item(void *context, struct bytes key, struct bytes stored_id)
         const int rc = chat_find_recorded_channel(bot_chat(bot), stored_id, &channel);
         check(bot, rc);
         if (rc == 0 && channel_info_life(&channel) == parts.life) {
-            open_lane(bot, &channel, SLACK_LANE_MENTIONS, parts.sequence, 1);
+            /* A streamed answer has its item at its start, and its event at its end. */
+            const bool may_end_later = !is_old && chat_may_have_streams(bot_chat(bot));
+            open_lane(bot, &channel, SLACK_LANE_MENTIONS,
+                      may_end_later ? channel.last_sequence : parts.sequence, 1);
         }
     }
     slice->life = parts.life;

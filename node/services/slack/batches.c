@@ -6,6 +6,7 @@
 #include "chat/channel_names/name_queries.h"
 #include "chat/messages/content.h"
 #include "chat/messages/records.h"
+#include "chat/streams/stream.h"
 #include "dispatch/subscriptions/channel_rows.h"
 #include "services/assistants/assistants.h"
 #include "services/channel_names/channel_names.h"
@@ -126,18 +127,23 @@ static int find_mention(const struct reading *reading, struct candidate *candida
 {
     const struct message *entry = candidate->entry;
     const struct bot *bot = reading->bot;
-    if (entry->kind != MESSAGE_PLAIN || entry->mentions_size == 0 ||
+    if (entry->mentions_size == 0 || !stream_is_whole_message(entry) ||
         !account_list_has(message_mentions(entry).user_ids, bytes_of_text(bot->id))) {
         return ERR_NOT_FOUND;
     }
     struct buf memory = {0};
     struct recipients recipients;
+    const bool is_stream_end = entry->kind == MESSAGE_EDIT;
+    const uint64_t sequence = is_stream_end ? entry->target_sequence : entry->sequence;
     int rc = CHAT_FIND(bot_chat(bot), &memory, &recipients, recipients_record,
-                       channel_info_life(&reading->channel), entry->sequence);
+                       channel_info_life(&reading->channel), sequence);
     if (rc == 0 && (recipient_causes(&recipients, &bot->key) & RECIPIENT_MENTIONED) == 0) {
         rc = ERR_NOT_FOUND;
     }
     buf_finish(&memory);
+    if (rc == 0 && is_stream_end) {
+        rc = read_entry(bot_chat(bot), &reading->channel, sequence, &candidate->target);
+    }
     candidate->type = SLACK_EVENT_MENTION;
     return rc == 0 && reading->channel.is_direct ? refuse_pair(reading) : rc;
 }
@@ -349,7 +355,7 @@ static int add(struct reading *reading, struct candidate *candidate, uint32_t at
         .reaction = {draft->parts[i].reaction, size},
         .reactor_id = message_author_id(reactor)};
     /* A change takes the frontend several calls, behind which a command would wait. */
-    draft->is_full = is_interaction || candidate->type == SLACK_EVENT_CHANGE ||
+    draft->is_full = is_interaction || candidate->entry->kind == MESSAGE_EDIT ||
                      draft->batch.count == SLACK_BATCH_EVENTS_MAX ||
                      draft->batch.bytes >= BATCH_BYTES;
     return 0;

@@ -46,7 +46,8 @@ struct slack_event {
     bool begins_thread; /* a person's message to an assistant, outside any thread */
     struct Raftogram__V1__StoredMessage *entry;
     /* The message that was changed, deleted or reacted to. For a press, the one with the button,
-     * unless that is gone or the bot may not read it. Otherwise NULL. */
+     * unless that is gone or the bot may not read it. For a mention, the answer whose stream the
+     * entry ends. Otherwise NULL. */
     struct Raftogram__V1__StoredMessage *target;
     /* Of both events about reactions. */
     struct bytes reaction;

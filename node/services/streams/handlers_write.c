@@ -8,11 +8,14 @@
 #include "services/streams/final_edit.h"
 #include "services/streams/streams.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
 #define APPEND_ROWS 8
 #define STOP_ROWS 64
+#define STOP_ID_BYTES 48
 
 static size_t text_bytes_max(const struct work *work)
 {
@@ -151,6 +154,16 @@ static int compose(struct work *work, uint64_t life, struct final_edit *edit,
                : rc;
 }
 
+/* The request's id counts within its answer, as a piece's does. An EDIT's counts in the channel. */
+static struct bytes make_edit_id(const Raftogram__V1__StopStreamRequest *request,
+                                 char out[STOP_ID_BYTES])
+{
+    const struct bytes given = bytes_of_text(request->client_message_id);
+    (void)snprintf(out, STOP_ID_BYTES, "stop:%" PRIu64 ":%016" PRIx64, request->sequence,
+                   checksum64(given.data, given.size));
+    return given.size > 0 ? bytes_of_text(out) : given;
+}
+
 static void stop_on_reader(struct reader_job *job, struct reader *reader)
 {
     (void)reader;
@@ -160,10 +173,11 @@ static void stop_on_reader(struct reader_job *job, struct reader *reader)
     if (!work_find_channel(work, request->channel_id, &channel) || !check_account(work)) {
         return;
     }
+    char id[STOP_ID_BYTES];
     struct stream_change change = {.operation = STREAM_STOP,
                                    .channel_id = bytes_of_text(request->channel_id),
                                    .sequence = request->sequence,
-                                   .client_id = bytes_of_text(request->client_message_id),
+                                   .client_id = make_edit_id(request, id),
                                    .bot_id = bytes_of_text(work->call->caller.principal->subject)};
     struct final_edit edit = {.layout = bytes_of_text(request->layout),
                               .payload_bytes_max = work->dispatch->options.max_payload_bytes,

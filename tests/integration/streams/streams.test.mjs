@@ -7,6 +7,7 @@ import { setClock } from '../lib/clock.mjs';
 import { until } from '../lib/cluster.mjs';
 import { textOf } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
+import { HookReceiver } from '../lib/hook_receiver.mjs';
 import { saveSecret } from '../lib/logins.mjs';
 import { slackId } from '../lib/slack.mjs';
 import { SlackSocket, kindOf } from '../lib/slack_socket.mjs';
@@ -15,15 +16,16 @@ import { Pushing } from '../push/pushing.mjs';
 import { SLACK, addBot, startNotifying } from './streaming.mjs';
 
 const NOT_STREAMING = 'FAILED_PRECONDITION NOT_STREAMING';
-let pushing, team, node, bot, bob;
+let pushing, team, node, bot, bob, receiver;
 let backupCount = 0;
 
 before(async () => {
-  pushing = await Pushing.start(1, ({ nodes }) => setClock(nodes[0], 0), `${SLACK}limits: {per_client: {channels_per_day: 200, bytes_per_day: 512MiB}}\n`);
+  receiver = await HookReceiver.start();
+  pushing = await Pushing.start(1, ({ nodes }) => setClock(nodes[0], 0), `${SLACK}webhooks: {allowed_hosts: ["${receiver.host}"]}\nlimits: {per_client: {channels_per_day: 200, bytes_per_day: 512MiB}}\n`);
   ({ team, team: { cluster: { nodes: [node] } } } = pushing);
   [bot, bob] = [await addBot(team, 'agent', ['person']), await pushing.person('bob')];
 });
-after(() => pushing.destroy());
+after(() => pushing.destroy().finally(() => receiver.close()));
 
 const byAnn = (method, request) => team.call(pushing.ann, method, request);
 const history = async (channelId) => (await byAnn('ReadHistory', { channelId })).messages;
@@ -63,6 +65,61 @@ test('a waiting reader gets each piece once, and others see the first text and o
   assert.equal(await outcomeOf(bot.call('AppendStream', answer)), NOT_STREAMING);
   assert.equal(await outcomeOf(bob.call('SendMessage', { channelId: answer.channelId, isStreaming: true })), 'PERMISSION_DENIED FORBIDDEN');
   assert.deepEqual(await pushing.settle(bob), ['agent: Grüß @bob']);
+});
+
+test('the id of a stop counts within its answer', async () => {
+  const channelId = await pushing.channel();
+  for (const clientMessageId of ['same', 'other']) {
+    const answer = await bot.start(channelId, ['a'], { clientMessageId });
+    await bot.call('StopStream', { ...answer, clientMessageId: 'same' });
+    assert.equal((await read(answer)).hasEnded, true);
+  }
+});
+
+test('an answer cannot be scheduled', async () => {
+  const message = { channelId: await pushing.channel(), isStreaming: true };
+  assert.equal(await outcomeOf(bot.call('ScheduleMessage', { message, sendUnixMs: Date.now() + 3600000 })), 'INVALID_ARGUMENT INVALID_FIELD');
+});
+
+test('a hook gets both entries, and in the format without edits the whole text', async () => {
+  const channelId = await pushing.channel();
+  for (const format of ['JSON', 'SLACK']) await byAnn('CreateOutgoingHook', { channelId, name: format, url: `${receiver.origin}/${format}`, format });
+  await bot.call('StopStream', await bot.start(channelId, ['Be', 'cause']));
+  await pushing.send(channelId, 'Thanks');
+  assert.deepEqual((await receiver.received('/JSON', 3)).map(({ json }) => json.message.text), ['Be', 'Because', 'Thanks']);
+  assert.deepEqual((await receiver.received('/SLACK', 2)).map(({ json }) => json.text), ['Because', 'Thanks']);
+});
+
+test('an app that an answer mentions gets one app_mention, with the final text', async (t) => {
+  const [channelId, name] = [await pushing.channel(), `<@${slackId('U', 'peer')}>`];
+  const socket = await SlackSocket.open(node, (await addBot(team, 'peer', ['person'])).token);
+  t.after(() => socket.close());
+  const { channel, ts: thread } = await bot.slack('chat.postMessage', { channel: channelId, text: '?' });
+  const { ts } = await bot.slack('chat.startStream', { channel, thread_ts: thread, markdown_text: `${name} take` });
+  await bot.slack('chat.stopStream', { channel, ts, markdown_text: ' over' });
+  await bot.slack('chat.update', { channel, ts, text: `${name} later` });
+  await pushing.send(channelId, '@peer witness');
+  await socket.withText('app_mention', `${name} witness`);
+  assert.deepEqual(socket.texts('app_mention'), [`${name} take over`, `${name} witness`]);
+  const { event } = (await socket.withText('app_mention', `${name} take over`)).payload;
+  assert.deepEqual([event.ts, event.thread_ts, event.edited], [ts, thread, undefined]);
+});
+
+test('whoever joins without the history sees nothing of a running answer, and is not notified', async () => {
+  const dee = await pushing.person('dee');
+  const { channel: { channelId } } = await byAnn('CreatePrivateChannel', { name: 'Late', memberIds: ['agent'], history: 'SINCE_JOIN' });
+  const { sequence } = await bot.start(channelId, ['a', 'secret @dee']);
+  await byAnn('AddChannelMembers', { channelId, userIds: ['dee'] });
+  const seen = [await dee.call('ReadStreams', { channelId, cursors: [{ sequence }] })];
+  await bot.call('StopStream', { channelId, sequence, layout: '{"blocks":[{"type":"divider"}]}' });
+  seen.push(await dee.call('ReadHistory', { channelId }), await dee.call('ListInbox', {}), await pushing.settle(dee));
+  assert.doesNotMatch(JSON.stringify(seen), /secret/);
+});
+
+test('an answer may have only blocks', async () => {
+  const { channel, ts } = await bot.slack('chat.startStream', { channel: await pushing.channel() });
+  const { message, error } = await bot.slack('chat.stopStream', { channel, ts, blocks: [{ type: 'divider' }] });
+  assert.equal(error ?? message.blocks.at(-1).type, 'divider');
 });
 
 test('push and the inbox wait for the final text', async () => {
@@ -183,6 +240,8 @@ test('a stream ends after five silent minutes, whatever has become of its bot or
   await team.call(team.root, 'SetDisabled', { userId: 'disabled', isDisabled: true });
   await byAnn('ArchiveChannel', { channelId: silent[1].channelId, isArchived: true });
   silent[2] = (await byAnn('MakeChannelPrivate', { channelId: silent[2].channelId })).channel;
+  const trashed = { channelId: (await bot.start(await pushing.channel(), ['a', 'b'])).channelId };
+  await byAnn('TrashChannel', trashed);
   setClock(node, 4 * 60000);
   const clock = await pushing.channel();
   await until('the time', async () => await pushing.send(clock, 'x') && Number((await history(clock)).at(-1).timestampUnixMs) > Date.now() + 3 * 60000, { every: 200 });
@@ -194,7 +253,9 @@ test('a stream ends after five silent minutes, whatever has become of its bot or
     assert.deepEqual([textOf(end), end.mentioned.userIds, end.mentioned.isEveryone], ['@channel @ann', ['ann'], false]);
   }
   await bot.call('StopStream', active);
-  assert.deepEqual(await storedPieces(), []);
+  await until('no pieces', async () => (await storedPieces()).length === 0, { every: 1000 });
+  await byAnn('RestoreChannel', trashed);
+  assert.deepEqual((await history(trashed.channelId)).map(textOf), ['a', 'ab']);
 });
 
 test('a bot has 200 open streams, and a shutdown ends the reads that wait', async (t) => {
