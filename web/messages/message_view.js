@@ -170,7 +170,9 @@ export const editorNote = (editorId) => [' by ', nameElement(editorId)];
 // The current text. An edit by somebody else is not presented as the author's words.
 function editedContent({ message, versions, editorId }, me) {
   const content = (message.files?.length > 0 || message.buttons?.length > 0) && textOf(message) === '' ? make('div', { class: 'text' }) : contentOf(message, me);
-  if (versions.length === 0) return content.hasChildNodes() ? content : null;
+  // Bolt's assistants keep their context in the metadata of their greeting, by an edit that changes no text.
+  const isUnchanged = Boolean(message.layout) && versions.every((version) => textOf(version) === textOf(message));
+  if (versions.length === 0 || isUnchanged) return content.hasChildNodes() ? content : null;
   const note = make('span', { class: 'edited', title: fullTime(new Date(Number(versions.at(-1).timestampUnixMs))) }, 'edited');
   if (editorId) note.append(...editorNote(editorId));
   // A line of its own is beyond the reach of the text's direction controls.

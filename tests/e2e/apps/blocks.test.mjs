@@ -32,6 +32,12 @@ test('blocks and attachments are drawn, and a moderator replaces them', async ()
   await scene.root.send({ channelId: 'general', kind: 'EDIT', targetSequence: sequence, text: 'Moderated' });
   await see(page, '#messages', 'Moderated');
   assert.equal(await page.locator('.blocks').count(), 0);
+
+  const greeting = await app.post('general', { text: 'Greetings' });
+  await app.post('general', { text: 'Greetings', metadata: { event_type: 'context' } }, { kind: 'EDIT', targetSequence: greeting.sequence });
+  await app.post('general', { text: 'Afterwards' });
+  await see(page, '#messages', 'Afterwards');
+  assert.equal(await page.locator('.message:has-text("Greetings") .edited').count(), 0);
 });
 
 test('elements stand in their rows, ask their confirm, and keep what is typed through an update', async () => {
