@@ -38,7 +38,7 @@ export class WaitingRead {
   /** @param {AbortSignal} signal */
   async #repeat(signal) {
     const { client, method, request, take } = this.#options;
-    const read = () => client.call(method, { ...request(), waitMs: WAIT_MS }, { timeoutMs: WAIT_MS + CALL_OPTIONS.timeoutMs, signal });
+    const read = () => client.call(method, /** @type {any} */ ({ ...request(), waitMs: WAIT_MS }), { timeoutMs: WAIT_MS + CALL_OPTIONS.timeoutMs, signal });
     for (let failures = 0; !signal.aborted;) {
       let pauseMs = PACE_MS;
       try {

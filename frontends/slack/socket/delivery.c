@@ -52,7 +52,8 @@ static void send_next(struct socket *socket, json_t *message, json_t *previous)
 {
     const struct slack_batch *batch = socket->delivery.batch;
     const struct slack_event *event = &batch->events[socket->delivery.next++];
-    if (event->begins_thread && !send_thread_start(socket, event)) {
+    if (event->is_to_assistant && event->entry->thread_sequence == 0 &&
+        !send_thread_start(socket, event)) {
         return;
     }
     if (batch->origin != NULL) {

@@ -157,7 +157,11 @@ static json_t *event_json(const struct slack_batch *batch, const struct slack_ev
                          "context", "channel_id", slack_channel_id(batch->channel).text,
                          "thread_ts", ts.text, "event_ts", ts.text);
     }
-    if (event->begins_thread &&
+    if (event->is_to_assistant && event->entry->thread_sequence != 0 &&
+        event->entry->n_files == 0) {
+        (void)json_object_del(message, "subtype"); /* Bolt's Assistant ignores a thread_broadcast */
+    }
+    if (event->is_to_assistant && event->entry->thread_sequence == 0 &&
         json_object_set_new(message, "thread_ts", json_string(ts.text)) != 0) {
         return NULL;
     }

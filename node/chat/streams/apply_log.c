@@ -4,7 +4,6 @@
 #include "base/errors.h"
 
 #include <string.h>
-#include <sys/param.h>
 
 /* Returns false if the id is known. */
 static bool add_id(struct record_access *records, uint64_t life, uint64_t sequence,
@@ -49,8 +48,10 @@ enum command_outcome streams_append(struct record_access *records, uint64_t life
         return COMMAND_STREAM_TOO_LONG;
     }
     for (size_t at = 0; at < tail.size; at += STREAM_SEGMENT_BYTES, number++) {
+        const size_t rest = tail.size - at;
         records_put(records, RECORD_KEY(stream_segment_record, life, sequence, number),
-                    (struct bytes){tail.data + at, MIN(tail.size - at, STREAM_SEGMENT_BYTES)});
+                    (struct bytes){tail.data + at,
+                                   rest < STREAM_SEGMENT_BYTES ? rest : STREAM_SEGMENT_BYTES});
     }
     buf_finish(&tail);
     RECORDS_PUT(records, &stream, stream_record, life, sequence);

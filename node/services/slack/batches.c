@@ -45,7 +45,7 @@ struct draft {
 struct candidate {
     struct message *entry;
     enum slack_event_type type;
-    bool begins_thread;
+    bool is_to_assistant;
     struct message *target;   /* these three are references, or NULL */
     struct message *current;  /* has the buttons of a pressed one */
     struct message *reaction; /* that the entry takes back */
@@ -176,14 +176,12 @@ static int refuse_marked(const struct reading *reading, const struct message *de
     return rc == 0 ? ERR_NOT_FOUND : rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
-static int find_thread_start(const struct reading *reading, struct candidate *candidate)
+static int find_assistant(const struct reading *reading, struct candidate *candidate)
 {
     struct buf id = {0};
-    const int rc = candidate->entry->thread_sequence == 0
-                       ? assistants_find(bot_chat(reading->bot), &reading->channel,
-                                         message_author_id(candidate->entry), &id, NULL)
-                       : 0;
-    candidate->begins_thread = bytes_equal(buf_bytes(&id), bytes_of_text(reading->bot->id));
+    const int rc = assistants_find(bot_chat(reading->bot), &reading->channel,
+                                   message_author_id(candidate->entry), &id, NULL);
+    candidate->is_to_assistant = bytes_equal(buf_bytes(&id), bytes_of_text(reading->bot->id));
     buf_finish(&id);
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
@@ -193,7 +191,7 @@ static int find_message(const struct reading *reading, struct candidate *candida
     const struct message *entry = candidate->entry;
     if (entry->kind == MESSAGE_PLAIN) {
         candidate->type = SLACK_EVENT_MESSAGE;
-        return message_is_aside(entry) ? ERR_NOT_FOUND : find_thread_start(reading, candidate);
+        return message_is_aside(entry) ? ERR_NOT_FOUND : find_assistant(reading, candidate);
     }
     if (entry->kind == MESSAGE_JOINED || entry->kind == MESSAGE_LEFT) {
         return ERR_NOT_FOUND;
@@ -351,7 +349,7 @@ static int add(struct reading *reading, struct candidate *candidate, uint32_t at
         .type = candidate->type,
         .key = {channel_info_life(&reading->channel), candidate->entry->sequence, reading->lane},
         .attempt = attempt,
-        .begins_thread = candidate->begins_thread,
+        .is_to_assistant = candidate->is_to_assistant,
         .reaction = {draft->parts[i].reaction, size},
         .reactor_id = message_author_id(reactor)};
     /* A change takes the frontend several calls, behind which a command would wait. */

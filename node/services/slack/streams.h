@@ -23,7 +23,7 @@ enum slack_event_type {
     SLACK_EVENT_NEW_CHANNEL, /* `origin_name` is its name */
     SLACK_EVENT_NEW_PERSON,  /* of these two, the frontend checks that the bot may see the user */
     SLACK_EVENT_ACCOUNT,
-    SLACK_EVENT_THREAD_START, /* only the frontend makes one, for `begins_thread` */
+    SLACK_EVENT_THREAD_START, /* only the frontend makes one, for `is_to_assistant` */
     SLACK_EVENT_COMMAND,
     SLACK_EVENT_PRESS, /* also the use of an element of a message */
     SLACK_EVENT_TYPED, /* any other interaction with a type */
@@ -42,8 +42,8 @@ bool slack_is_interaction(const struct slack_event_key *key);
 struct slack_event {
     enum slack_event_type type;
     struct slack_event_key key;
-    uint32_t attempt;   /* 0 at first; a node that takes over may count again */
-    bool begins_thread; /* a person's message to an assistant, outside any thread */
+    uint32_t attempt;     /* 0 at first; a node that takes over may count again */
+    bool is_to_assistant; /* a person's direct message */
     struct Raftogram__V1__StoredMessage *entry;
     /* The message that was changed, deleted or reacted to. For a press, the one with the button,
      * unless that is gone or the bot may not read it. For a mention, the answer whose stream the

@@ -186,6 +186,12 @@ const TABLE = {
     GetViews: { right: null, request: { botId: 'nobody' }, on: unary },
     UseView: { right: null, request: { viewId: 'V' }, on: unary },
     ReadInteraction: { right: 'read', request: { channelId: 'a', sequence: 1 }, on: unary },
+    AppendStream: { right: 'send', request: { channelId: 'a' }, on: unary },
+    StopStream: { right: 'send', request: { channelId: 'a' }, on: unary },
+    ReadStreams: { right: 'read', request: { channelId: 'a', cursors: [{}] }, on: unary },
+    StartAssistantThread: { right: 'send', request: { channelId: 'a' }, on: unary },
+    SetAssistantThread: { right: 'send', request: { channelId: 'a' }, on: unary },
+    GetAssistantThreads: { right: 'read', request: { channelId: 'a' }, on: unary },
   },
   'raftogram.v1.Push': {
     GetPushKey: { right: null, request: {}, on: unary },

@@ -30,6 +30,8 @@ const NO_COMMAND = 'NOT_FOUND COMMAND_NOT_FOUND';
 const NO_BUTTON = 'NOT_FOUND BUTTON_NOT_FOUND';
 const NO_SHORTCUT = 'NOT_FOUND SHORTCUT_NOT_FOUND';
 const NO_TRIGGER = 'NOT_FOUND TRIGGER_INVALID';
+const NO_STREAM = 'FAILED_PRECONDITION NOT_STREAMING';
+const NO_ASSISTANT = 'FAILED_PRECONDITION NOT_AN_ASSISTANT';
 const NOT_PUBLIC = 'FAILED_PRECONDITION NOT_PUBLIC';
 const NO_ACCOUNTS = 'FAILED_PRECONDITION ACCOUNTS_DISABLED';
 const TRIMMED = 'OUT_OF_RANGE CURSOR_TRIMMED';
@@ -97,6 +99,12 @@ const ON_CHANNEL = {
   RunShortcut: [[on({ botId: 'none', callbackId: 'x', sequence: 1 }), NO_TARGET, FORBIDDEN, NO_SHORTCUT]],
   SetView: [[(channelId) => ({ trigger: { channelId, sequence: 5 } }), NO_TRIGGER, NO_TRIGGER, NO_TRIGGER]],
   GetViews: [[(channelId) => ({ trigger: { channelId, sequence: 5 } }), NO_TRIGGER, NO_TRIGGER, NO_TRIGGER]],
+  AppendStream: [[on({ sequence: 1 }), NO_STREAM, FORBIDDEN, NO_STREAM]],
+  StopStream: [[on({ sequence: 1 }), NO_STREAM, FORBIDDEN, NO_STREAM]],
+  ReadStreams: [[on({ cursors: [{ sequence: 1 }] }), OK, FORBIDDEN, OK]],
+  StartAssistantThread: [[on(), NO_ASSISTANT, FORBIDDEN, NO_ASSISTANT]],
+  SetAssistantThread: [[on({ rootSequence: 1 }), NO_ASSISTANT, FORBIDDEN, NO_ASSISTANT]],
+  GetAssistantThreads: [[on({ rootSequences: [1] }), OK, FORBIDDEN, OK]],
   GetPresence: [[on(), OK, FORBIDDEN, OK]],
   SendSignal: [[on({ kind: 'typing' }), OK, FORBIDDEN, OK], [on({ kind: 'typing', userId: 'ann' }), MISMATCH, FORBIDDEN, OK]],
   UpdateChannel: [[on({ name: 'New' }), FORBIDDEN, FORBIDDEN, OK]],
@@ -152,6 +160,11 @@ const at = (sequence, more) => {
 };
 const [NO_SCOPE, NO_MESSAGE, NO_THREAD, WRONG_TYPE] = ['missing_scope', 'message_not_found', 'thread_not_found',
   'method_not_supported_for_channel_type'].map((name) => `SLACK ${name}`);
+const NO_BOT = 'SLACK not_allowed_token_type';
+const inAssistantThread = (...place) => {
+  const { channel, ts } = at(1)(...place);
+  return { channel_id: channel, thread_ts: ts, status: 'active', title: 'x', prompts: '[]' };
+};
 const SLACK_ON_CHANNEL = {
   'chat.postMessage': [
     [slack({ text: 'x' }), OK, NO_SCOPE, OK],
@@ -161,6 +174,11 @@ const SLACK_ON_CHANNEL = {
   'chat.update': [[at(1, { text: 'x' }), NO_MESSAGE, NO_SCOPE, OK], [at(5, { text: 'x' }), 'SLACK cant_update_message', NO_SCOPE, OK]],
   'chat.delete': [[at(1), NO_MESSAGE, NO_SCOPE, OK], [at(5), 'SLACK cant_delete_message', NO_SCOPE, OK]],
   'chat.getPermalink': [[at(1), NO_MESSAGE, NO_SCOPE, OK]],
+  'chat.startStream': [[slack(), NO_SCOPE, NO_SCOPE, NO_SCOPE]],
+  'chat.appendStream': [[at(1, { markdown_text: 'x' }), NO_MESSAGE, NO_SCOPE, 'SLACK message_not_in_streaming_state']],
+  'chat.stopStream': [[at(1), NO_MESSAGE, NO_SCOPE, 'SLACK message_not_in_streaming_state']],
+  ...Object.fromEntries(['assistant.threads.setStatus', 'assistant.threads.setTitle', 'assistant.threads.setSuggestedPrompts', 'agents.sessions.setStatus', 'agents.sessions.rename']
+    .map((method) => [method, [[inAssistantThread, 'SLACK invalid_thread_ts', NO_SCOPE, NO_BOT]]])),
   'conversations.info': [[slack(), OK, OK, OK], [(channel) => ({ channel: `#${channel}` }), OK, OK, OK]],
   'conversations.history': [[slack(), OK, NO_SCOPE, OK], [slack({ oldest: '1', latest: '9999999999' }), OK, NO_SCOPE, OK]],
   'conversations.replies': [[at(1), NO_THREAD, NO_SCOPE, OK], [at(5), OK, NO_SCOPE, OK]],
@@ -195,6 +213,7 @@ const SLACK_FROM_LIST = ['conversations.info', 'conversations.open', 'conversati
 const SLACK_OF_APP = ['chat.postEphemeral', 'files.completeUploadExternal', 'conversations.create', 'apps.connections.open'];
 const SOCKET_EVENTS = { MESSAGE: 'message', CHANGE: 'message_changed', DELETION: 'message_deleted', REACTION: 'reaction_added',
   REMOVED_REACTION: 'reaction_removed', MENTION: 'app_mention', JOINED: 'member_joined_channel', LEFT: 'member_left_channel',
+  THREAD_START: null, // comes with a message, and only in the app's own direct channels
   COMMAND: 'slash_commands', PRESS: 'interactive', TYPED: 'interactive' };
 const SLACK_UNRELATED = 'api.test auth.test emoji.list team.info bots.info users.list users.info users.lookupByEmail views.open views.publish views.push views.update files.getUploadURLExternal'.split(' ');
 SLACK_UNRELATED.push('apps.manifest.validate', 'chat.deleteScheduledMessage', 'usergroups.list', 'usergroups.users.list', 'users.profile.get',
@@ -760,7 +779,7 @@ describe('a channel that somebody has used', () => {
       await byAnn('PressButton', { channelId, sequence: asked.sequence, actionId: 'go' });
       return () => Promise.all([send('DELETE', reaction), send('DELETE', sequence)]);
     }
-    const kinds = Object.values(SOCKET_EVENTS);
+    const kinds = Object.values(SOCKET_EVENTS).filter(Boolean);
     const isUndoing = (kind) => /deleted|removed/.test(kind);
     const undo = await causeEvents(SECRET);
     for (const kind of kinds.filter((each) => !isUndoing(each))) await socket.next(kind);

@@ -24,6 +24,7 @@ let service;
 let relay;
 let file;
 let privateId;
+let directId;
 let fileId;
 let hookIds;
 let plain;
@@ -81,6 +82,9 @@ mail: {url: "smtp://127.0.0.1:${relay.address().port}", from: chat@example.com}`
   for (const reader of [bob, writer, lurker]) await team.call(reader, 'MarkRead', { channelId: 'c', sequence: 5 });
   await team.call(ann, 'SetChannelDefault', { channelId: 'a', isDefault: true });
   privateId = (await team.call(ann, 'CreatePrivateChannel', { name: 'ours', memberIds: ['bob'] })).channel.channelId;
+  directId = (await team.call(ann, 'OpenDirect', { userIds: ['ship'] })).channel.channelId;
+  await team.call(publisher, 'SendMessage', { channelId: directId, payload: base64('so far'), isStreaming: true });
+  for (const rootSequence of [0, 1]) await team.call(publisher, 'SetAssistantThread', { channelId: directId, rootSequence, title: 'Ships' });
 
   secrets.push((await enableTotp((method, request) => team.call(bob, method, request))).secret);
   const { token } = await team.call(ann, 'CreateToken', { name: 'script' });
@@ -162,8 +166,8 @@ test('there is no secret, and no hash but the checksum of a file', () => {
   const values = [];
   for (const line of all.trimEnd().split('\n')) JSON.parse(line, (_, value) => (values.push(value), value));
   const opaque = values.filter((value) => typeof value === 'string' && /^[\w+/=-]{16,}$/.test(value));
-  assert.deepEqual(new Set(opaque), new Set([fileId, sha256('contents'), privateId, ...hookIds, PNG, 'application/octet-stream', 'SetChannelPolicy',
-    'notificationSettings', 'unconfirmedAddress', 'scheduledMessage', 'scheduledContent']));
+  assert.deepEqual(new Set(opaque), new Set([fileId, sha256('contents'), privateId, directId, ...hookIds, PNG, 'application/octet-stream', 'SetChannelPolicy',
+    'notificationSettings', 'unconfirmedAddress', 'scheduledMessage', 'scheduledContent', 'assistantChannel']));
 });
 
 test('the manual lists exactly these types and members', () => {

@@ -131,6 +131,11 @@ async function populate() {
     await call('root', 'SetCommands', { botId: `${name}-app`, commands: [{ name, description: `the ${name} command` }] });
     await call('root', 'SetAppFeatures', { botId: `${name}-app`, features: { hasHome: true, description: `the ${name} features` } });
   }
+  people.app = { authorization: `Bearer ${(await call('root', 'CreateToken', { userId: 'kept-app', name: 'test' })).token}` };
+  const { channel: direct } = await call('dee', 'OpenDirect', { userIds: ['kept-app'] });
+  ids.answer = { channelId: direct.channelId, sequence: 1 };
+  await call('app', 'SendMessage', { channelId: direct.channelId, payload: btoa('At first'), isStreaming: true });
+  await call('app', 'AppendStream', { ...ids.answer, text: 'a lost piece' });
   await runImport();
   ids.hook = await call('ann', 'CreateIncomingHook', { channelId: 'general', name: 'ci' });
   for (const [key, value] of [['lost', 'first value'], ['kept', 'second value']]) {
@@ -366,6 +371,15 @@ test("an app's damaged features are left out", async () => {
   assert.match(await salvage(), /app features.*: left out/);
   await restore();
   assert.deepEqual((await call('root', 'ListApps')).apps.filter(({ features }) => features.hasHome).map(({ botId }) => botId), ['kept-app']);
+});
+
+test('an answer whose pieces are damaged keeps its first text', async () => {
+  damage('a lost piece', { width: 2 });
+  assert.match(await salvage(), /stream segment.*: left out/);
+  await restore();
+  const { channelId, sequence } = ids.answer;
+  assert.equal(atob((await history('dee', channelId))[0].payload), 'At first');
+  assert.equal((await call('dee', 'ReadStreams', { channelId, cursors: [{ sequence }] })).updates[0].hasEnded, true);
 });
 
 test('a blank page costs the messages on it', async () => {

@@ -5,6 +5,7 @@ import { slackId, tsOf } from '../lib/slack.mjs';
 import {
   PAYLOAD_BYTES, base64, largeChannels, largeGroups, largeMessages, manyEmoji, people, privateChannels, publicChannel, quotes, send, times,
 } from './states.mjs';
+import { SLACK_STREAM_CASES } from './stream_cases.mjs';
 import { SLACK_VIEW_CASES } from './view_cases.mjs';
 
 const CALLS = 49;
@@ -139,6 +140,7 @@ export const SLACK_CASES = {
   },
   'conversations.leave': onOwnChannels(() => ({})),
   ...SLACK_VIEW_CASES,
+  ...SLACK_STREAM_CASES,
   'users.list': onLargeTeam(() => ({}), ({ members }) => members.length === 1000),
   'users.info': onLargeTeam(([user]) => ({ user })),
   'users.lookupByEmail': onLargeTeam(() => ({ email: 'a@example.com' }), ({ error }) => error === 'missing_scope'),

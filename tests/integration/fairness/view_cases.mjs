@@ -6,7 +6,7 @@ const CALLS = 49;
 const botId = 'viewer';
 const text = { type: 'plain_text', text: 'x' };
 const callbackId = controls(255);
-const features = { hasHome: true, description: quotes(5000), shortcuts: [false, true].map((isForMessage) => ({ callbackId, name: 'x', isForMessage })) };
+const features = { hasHome: true, isAssistant: true, description: quotes(5000), shortcuts: [false, true].map((isForMessage) => ({ callbackId, name: 'x', isForMessage })) };
 // The most elements, and then the most objects that fit.
 const blocks = times(100, (i) => ({ type: 'actions', block_id: String(i), elements: times(25, (k) => ({ type: 'button', action_id: String(k), text })), unknown: times(150, () => ({})) }));
 const MODAL = { type: 'modal', title: text, blocks };
@@ -16,7 +16,7 @@ const HOME = { type: 'home', blocks };
 let app;
 
 /** @param {Person} member */
-async function appOf({ workspace }) {
+export async function appOf({ workspace }) {
   if (app) return app;
   await workspace.admin.call('CreateBot', { userId: botId, roles: ['admin'] }); // which has no daily allowance
   await workspace.admin.call('SetAppFeatures', { botId, features });

@@ -8,6 +8,7 @@ import {
   largeEmoji, largeGroups, largeMessages, listeners, longId, longThread, longUrl, manyEmoji, mention, ownMentions, people, privateChannels, publicChannel, quotes,
   send, times, tokens, upload, words,
 } from './states.mjs';
+import { STREAM_CASES } from './stream_cases.mjs';
 import { VIEW_CASES } from './view_cases.mjs';
 import { MIB, Person } from './workspace.mjs';
 
@@ -419,6 +420,7 @@ const writes = {
     return { request: { scheduledId: scheduled.scheduledId }, mayFail: ['NOT_FOUND'] };
   },
   ...VIEW_CASES,
+  ...STREAM_CASES,
   async RunCommand(member) {
     await newBot(member, 'runner');
     return { request: { channelId: await publicChannel(member, longId()), name: 'runner', text: controls(16384) } };

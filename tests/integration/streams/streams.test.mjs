@@ -194,6 +194,9 @@ test('each new message to an assistant begins a thread, which has a status, a ti
   const [{ status, title, suggested }] = (await get()).threads;
   assert.deepEqual([status ?? null, title.length, suggested.prompts], [null, 266, [{ title: 't', message: 'm' }]]);
   await set('assistant.threads.setSuggestedPrompts', { thread_ts: undefined, prompts: [] });
+  await pushing.send(channelId, 'Aloud', { targetSequence: 2, inThread: true, alsoInChannel: true }, bob.session);
+  const { event } = (await socket.withText('message', 'Aloud')).payload;
+  assert.deepEqual([event.thread_ts, event.subtype], [thread_ts, undefined]);
   await bob.call('SendMessage', { channelId, kind: 'DELETE', targetSequence: 2 });
   await set('assistant.threads.setTitle', { title: 'Why?' });
   assert.deepEqual((await get()).threads.map(({ rootSequence }) => rootSequence), ['0']);

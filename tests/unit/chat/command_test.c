@@ -131,6 +131,8 @@ static struct command example(enum command_kind kind)
     case COMMAND_APP_EVENT:
     case COMMAND_APP_FEATURES:
     case COMMAND_VIEW:
+    case COMMAND_STREAM:
+    case COMMAND_ASSISTANT:
     case COMMAND_SLACK:
     case COMMAND_TICKET:
     case COMMAND_SCHEDULED:

@@ -205,6 +205,12 @@ static const struct method_case {
     {DISPATCH_GET_VIEWS, "{\"botId\":\"b\"}", 0},
     {DISPATCH_USE_VIEW, "{}", 0},
     {DISPATCH_READ_INTERACTION, "{\"channelId\":\"a\",\"sequence\":1}", AUTH_READ},
+    {DISPATCH_APPEND_STREAM, "", AUTH_SEND}, /* it needs an account */
+    {DISPATCH_STOP_STREAM, "{\"channelId\":\"a\"}", AUTH_SEND},
+    {DISPATCH_READ_STREAMS, "{\"channelId\":\"a\",\"cursors\":[{}]}", AUTH_READ},
+    {DISPATCH_START_ASSISTANT_THREAD, "", AUTH_SEND}, /* it needs an account */
+    {DISPATCH_SET_ASSISTANT_THREAD, "", AUTH_SEND},   /* it needs an account */
+    {DISPATCH_GET_ASSISTANT_THREADS, "{\"channelId\":\"a\"}", AUTH_READ},
     {DISPATCH_FIND_CHANNEL_NAME, "{}", 0},
     {DISPATCH_BIND_CHANNEL_NAME, "", 0}, /* tests/integration/slack/names.test.mjs */
 };

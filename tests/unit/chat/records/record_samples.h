@@ -9,6 +9,7 @@
 #include "chat/admin_events/admin_event.h"
 #include "chat/apps/app.h"
 #include "chat/apps/interaction.h"
+#include "chat/assistants/assistant.h"
 #include "chat/attention/join_change.h"
 #include "chat/attention/upkeep.h"
 #include "chat/channel_names/names.h"
@@ -33,6 +34,7 @@
 #include "chat/slack/members.h"
 #include "chat/slack/slack.h"
 #include "chat/slack/ticket.h"
+#include "chat/streams/stream.h"
 #include "chat/trash/trash.h"
 #include "chat/views/view.h"
 #include "unit/chat/recorded_log.h"
@@ -405,6 +407,61 @@ static inline void samples_use_views(struct chat *chat, int64_t now_ms)
     buf_finish(&submission);
 }
 
+/* "shipper" has ended an answer in "visited" and streams another. It has set two titles. */
+static inline void samples_stream(struct chat *chat, int64_t now_ms)
+{
+    const struct bytes bot = bytes_of_text("shipper");
+    const struct bytes id = bytes_of_text("visited");
+    struct channel_info channel;
+    struct buf values[4] = {0};
+    assert_int_equal(chat_find_channel(chat, id, &channel), 0);
+    const struct command answer = {.kind = COMMAND_SEND_MESSAGE,
+                                   .channel_id = id,
+                                   .author_id = bot,
+                                   .extras = {"s\1", 2},
+                                   .has_rich_extras = true};
+    struct stream_change change = {STREAM_STOP,
+                                   id,
+                                   .sequence = channel.last_sequence + 1,
+                                   .size_bytes = 1,
+                                   .piece.text = {"so", 2},
+                                   .bot_id = bot,
+                                   .mentions = {"\1", 1},
+                                   .extras = {"s\2", 2}};
+    stream_change_encode(&change, &values[0]);
+    change = (struct stream_change){STREAM_APPEND,
+                                    id,
+                                    .sequence = channel.last_sequence + 2,
+                                    .client_id = {"12345678", 8},
+                                    .size_bytes = 2,
+                                    .piece = change.piece};
+    stream_change_encode(&change, &values[1]);
+    struct assistant_change title = {ASSISTANT_TITLE, bot, id, .root = change.sequence,
+                                     .thread.title = {"Ships", 5}};
+    assistant_change_encode(&title, &values[2]);
+    title.channel_id = bytes_of_text("pv0000000000000000000000000000a995");
+    title.root = 0;
+    title.claims = REACH_PRIVATE;
+    assistant_change_encode(&title, &values[3]);
+    struct command commands[] = {
+        answer,
+        answer,
+        {.kind = COMMAND_STREAM, .value = buf_bytes(&values[0])},
+        {.kind = COMMAND_STREAM, .value = buf_bytes(&values[1])},
+        {.kind = COMMAND_ASSISTANT, .value = buf_bytes(&values[2])},
+        {.kind = COMMAND_ASSISTANT, .value = buf_bytes(&values[3])},
+    };
+    for (size_t i = 0; i < RECORD_COUNT(commands); i++) {
+        struct buf entry = {0};
+        account_subject_key(bot, commands[i].guard.subject);
+        command_encode(&commands[i], &entry);
+        samples_take(chat, &entry, now_ms);
+    }
+    for (size_t i = 0; i < RECORD_COUNT(values); i++) {
+        buf_finish(&values[i]);
+    }
+}
+
 static inline void samples_schedule(struct chat *chat, int64_t now_ms)
 {
     const struct scheduled_change change = {.added = {.user_id = bytes_of_text("visitor"),
@@ -527,6 +584,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_move_channel(samples->chat, samples->now_ms);
     samples_index_addresses(samples->chat, samples->now_ms);
     samples_use_views(samples->chat, samples->now_ms);
+    samples_stream(samples->chat, samples->now_ms);
     samples_schedule(samples->chat, samples->now_ms);
     samples_name_channel(samples->chat, samples->now_ms);
     samples_add_emoji(samples->chat, samples->now_ms);
