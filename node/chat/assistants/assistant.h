@@ -23,7 +23,8 @@ struct assistant_thread {
     struct bytes prompts; /* their heading, then the title and the message of each */
 };
 RECORD_TYPE(assistant_thread_record, struct assistant_thread, uint64_t life, uint64_t root);
-/* The same outside the threads of a person's direct channel. Both types have one encoding. */
+/* The same outside the threads of a person's direct channel, without `bot_id`. Both types have one
+ * encoding. */
 RECORD_TYPE(assistant_channel_record, struct assistant_thread, uint64_t life,
             const uint8_t *person);
 

@@ -81,7 +81,7 @@ static enum command_outcome set(const struct attended *at, struct channel_access
     }
     struct assistant_thread thread;
     records_get_value(records, &assistant_thread_record, &thread, key);
-    if (!bytes_equal(thread.bot_id, change->user_id)) {
+    if (change->root != 0 && !bytes_equal(thread.bot_id, change->user_id)) {
         thread = (struct assistant_thread){.bot_id = change->user_id};
     }
     if ((change->parts & ASSISTANT_STATUS) != 0) {

@@ -103,7 +103,7 @@ const struct record_type stream_count_record = {
     .derive = derive_counts,
     .merge = record_merge_sum,
     .on_erasure = POLICY_CHANGED("removed with the bot's last stream"),
-    .on_channel_deletion = POLICY_UNRELATED,
+    .on_channel_deletion = POLICY_CHANGED("its streams are subtracted"),
     .on_restore = RESTORE_KEEPS,
 };
 

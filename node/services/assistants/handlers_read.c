@@ -95,7 +95,7 @@ static int add_row(struct reading *reading, uint64_t root, struct thread_row *ou
     if (RECORD_DECODE(assistant_thread_record, buf_bytes(&out->value), &thread) != 0) {
         return ERR_CORRUPT;
     }
-    account_list_add(&out->texts, thread.bot_id);
+    account_list_add(&out->texts, root != 0 ? thread.bot_id : buf_bytes(&reading->assistant_id));
     account_list_add(&out->texts, thread.title);
     struct bytes texts = buf_bytes(&out->texts);
     raftogram__v1__assistant_thread__init(&out->row);

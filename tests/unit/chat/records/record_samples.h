@@ -35,7 +35,9 @@
 #include "chat/slack/slack.h"
 #include "chat/slack/ticket.h"
 #include "chat/streams/stream.h"
+#include "chat/streams/stream_queries.h"
 #include "chat/trash/trash.h"
+#include "chat/views/stale_views.h"
 #include "chat/views/view.h"
 #include "unit/chat/recorded_log.h"
 
@@ -685,6 +687,40 @@ static inline bool samples_mark_guests(struct samples *samples)
     return samples_submit(samples, &entry);
 }
 
+/* A sweep leaves the stream alone while its message exists. */
+static inline void samples_sweep_streams(struct samples *samples)
+{
+    const struct record_key prefix = RECORD_PREFIX(stream_record);
+    struct record_key key = {0};
+    struct buf value = {0};
+    while (chat_next_record(samples->chat, &prefix, &key, &value) == 0) {
+        struct key_parts at;
+        struct buf entry = {0};
+        CHECK(record_key_parse(&stream_record, record_key_bytes(&key), &at));
+        buf_reset(&value);
+        stream_change_encode(&(struct stream_change){STREAM_SWEEP, .life = at.life,
+                                                     .sequence = at.sequence, .mentions = {"\1", 1},
+                                                     .extras = {"s\2", 2}},
+                             &value);
+        command_encode(&(struct command){.kind = COMMAND_STREAM, .value = buf_bytes(&value)},
+                       &entry);
+        (void)samples_submit(samples, &entry);
+    }
+    buf_finish(&value);
+}
+
+static inline void samples_sweep_views(struct samples *samples)
+{
+    struct view_scan scan = {0};
+    for (bool has_more = true; has_more;) {
+        struct buf entry = {0};
+        assert_int_equal(
+            views_find_stale(samples->chat, (uint64_t)samples->now_ms, &scan, &entry, &has_more),
+            0);
+        (void)samples_submit(samples, &entry);
+    }
+}
+
 /* Does what the leader would, until nothing is left to do, and flushes. */
 static inline void samples_run_jobs(struct samples *samples)
 {
@@ -696,6 +732,8 @@ static inline void samples_run_jobs(struct samples *samples)
         (void)samples_submit(samples, &entry);
     }
     assert_int_equal(rc, ERR_NOT_FOUND);
+    samples_sweep_streams(samples);
+    samples_sweep_views(samples);
     while (samples_drop_stale_records(samples) || samples_sweep_files(samples) ||
            samples_sweep_inbox(samples) || samples_mark_guests(samples) ||
            samples_clean_up_moves(samples)) {
