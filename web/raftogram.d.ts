@@ -814,7 +814,8 @@ export interface Methods {
   ReadStreams: [{ channelId?: string; cursors?: ReadonlyArray<{ sequence?: string | number; offset?: string | number }>;
     waitMs?: number }, { updates: Array<{ sequence: string; offset: string; text: string; replacesText: boolean;
     isMarkdown: boolean; plan: string; hasEnded: boolean }> }];
-  StartAssistantThread: [{ channelId?: string; clientMessageId?: string }, { rootSequence: string }];
+  StartAssistantThread: [{ channelId?: string; clientMessageId?: string; contextChannelId?: string },
+    { rootSequence: string }];
   SetAssistantThread: [{ channelId?: string; rootSequence?: string | number; status?: { text?: string;
     loadingMessages?: ReadonlyArray<string> }; title?: string; suggested?: { title?: string;
     prompts?: ReadonlyArray<{ title?: string; message?: string }> } }, Empty];
@@ -823,9 +824,9 @@ export interface Methods {
     status: { text: string; loadingMessages: Array<string> }; title: string; suggested: { title: string;
     prompts: Array<{ title: string; message: string }> } }>; version: string; assistantId: string;
     suggested: { title: string; prompts: Array<{ title: string; message: string }> } }];
-  FindChannelName: [{ name?: string; channelId?: string; sequence?: string | number;
-    listedIds?: ReadonlyArray<string> }, { channel: Channel; sendTo: string; needsBinding: boolean; tsOffset: number;
-    unixMs: string; names: Array<string> }];
+  FindChannelName: [{ name?: string; channelId?: string; sequence?: string | number; listedIds?: ReadonlyArray<string>;
+    fileId?: string }, { channel: Channel; sendTo: string; needsBinding: boolean; tsOffset: number; unixMs: string;
+    names: Array<string>; sequence: string }];
   BindChannelName: [{ name?: string; channelId?: string; botId?: string }, Empty];
   Status: [Empty, { nodeId: string; role: string; leaderId: string; term: string; commitIndex: string;
     appliedIndex: string; firstIndex: string; lastIndex: string; snapshotIndex: string; clusterId: string;

@@ -1,10 +1,11 @@
 // The direct conversation with an assistant, where each message begins a thread, and a bot's status in any thread.
 import { lineOf } from '../blocks/inline.js';
-import { icon, make, part, perFrame } from '../lib/dom.js';
+import { icon, make, part, perFrame, setText } from '../lib/dom.js';
 import { explain } from '../lib/format.js';
 import { memory } from '../lib/memory.js';
 import { isPlain } from '../lib/story.js';
 import { threadHash, threadInAddress } from '../messages/message_rows.js';
+import { labelOf } from '../people/channel_names.js';
 import { isEqual } from '../store/effects.js';
 import { WaitingRead } from '../streams/waiting_read.js';
 import { AssistantBar } from './assistant_bar.js';
@@ -13,10 +14,13 @@ import { AssistantBar } from './assistant_bar.js';
 /** @typedef {import('../raftogram.js').StoredMessage} Message */
 
 const TITLES_MAX = 48; // of the newest rows
+const CONTEXT_BYTES_MAX = 230;
 
 export class Assistants {
   #parts;
   #read;
+  #visited;
+  #contextId = ''; // the channel that the note names
   #channelId = '';
   #isWithBot = false;
   /** @type {{root: number, box: HTMLElement} | null} the open thread, if it involves a bot */
@@ -28,13 +32,18 @@ export class Assistants {
   #asked = 0; // the user's message whose thread is to open
   #channelBar = new AssistantBar((text) => this.#send({ text }));
   #threadBar = new AssistantBar((text) => this.#send({ text, inThread: true, targetSequence: threadInAddress() }));
-  #newChat = make('button', { type: 'button', class: 'assistant-button', id: 'new-chat-button' }, icon('plus'), 'New chat');
+  #newChat = make('button', { type: 'button', class: 'assistant-button', id: 'new-chat-button', 'aria-describedby': 'new-chat-context' }, icon('plus'), 'New chat');
+  #contextNote = make('p', { id: 'new-chat-context', hidden: '' });
   #followSoon = perFrame(() => this.#follow());
 
-  /** @param {import('../app.js').Parts} parts */
-  constructor(parts) {
+  /**
+   * @param {import('../app.js').Parts} parts
+   * @param {{previousId: string}} visited
+   */
+  constructor(parts, visited) {
     const { client, timeline } = parts;
     this.#parts = parts;
+    this.#visited = visited;
     this.#read = new WaitingRead({
       client,
       method: 'GetAssistantThreads',
@@ -44,7 +53,7 @@ export class Assistants {
         this.#follow();
       },
     });
-    this.#channelBar.element.append(this.#newChat);
+    this.#channelBar.element.append(this.#newChat, this.#contextNote);
     this.#newChat.addEventListener('click', () => this.#start());
     timeline.rows.titleOf = (sequence) => (timeline.channelId === this.#channelId && this.#titles[sequence]) || '';
     timeline.addEventListener('change', this.#followSoon);
@@ -88,7 +97,17 @@ export class Assistants {
     this.#asked = 0;
   }
 
+  #drawContext() {
+    const { channels } = this.#parts;
+    const { previousId } = this.#visited;
+    const channel = channels.about(previousId);
+    this.#contextId = channel && !channel.isDirect && new TextEncoder().encode(previousId).length <= CONTEXT_BYTES_MAX ? previousId : '';
+    this.#contextNote.hidden = !this.#contextId;
+    setText(this.#contextNote, this.#contextId && `New chat tells the app that you came from ${labelOf({ ...channel, name: channels.nameOf(previousId) })}.`);
+  }
+
   #draw() {
+    this.#drawContext();
     const { timeline } = this.#parts;
     const { threads = [], assistantId, suggested } = this.#known ?? {};
     const [outside, open] = [0, this.#thread?.root].map((root) => threads.find(({ rootSequence }) => Number(rootSequence) === root));
@@ -127,7 +146,7 @@ export class Assistants {
     if (this.#newChat.ariaDisabled) return;
     this.#newChat.ariaDisabled = 'true';
     try {
-      const { rootSequence } = await client.call('StartAssistantThread', { channelId, clientMessageId: `${Date.now()}-${Math.random()}` }, { retry: true });
+      const { rootSequence } = await client.call('StartAssistantThread', { channelId, contextChannelId: this.#contextId, clientMessageId: `${Date.now()}-${Math.random()}` }, { retry: true });
       if (channelId === this.#channelId) window.location.hash = threadHash(channelId, Number(rootSequence));
     } catch (/** @type {any} */ error) {
       composer.tell(place, `The new chat was not started: ${explain(error)}.`);

@@ -10,15 +10,18 @@ import { Triggers } from './triggers.js';
 export class Views {
   #parts;
 
-  /** @param {import('../app.js').Parts} parts */
-  constructor(parts) {
+  /**
+   * @param {import('../app.js').Parts} parts
+   * @param {{previousId: string}} visited
+   */
+  constructor(parts, visited) {
     this.#parts = parts;
     this.layouts = new Layouts(parts);
     this.triggers = new Triggers(parts);
     this.home = new Home(parts);
     this.shortcuts = new Shortcuts(parts);
     this.streams = new Streams(parts);
-    this.assistants = new Assistants(parts);
+    this.assistants = new Assistants(parts, visited);
     parts.apps.onRefresh = () => { for (const follower of [this.layouts, this.home, this.shortcuts]) follower.refresh(); };
   }
 

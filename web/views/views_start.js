@@ -4,7 +4,7 @@ import { onDemand } from '../lib/on_demand.js';
 import { botButtons } from '../messages/message_view.js';
 import { directory } from '../people/directory.js';
 import { afterChange, follow, watch } from '../store/effects.js';
-import { session, tab } from '../store/state.js';
+import { place as openPlace, session, tab } from '../store/state.js';
 
 const sheet = ['../lib/dialogs.css', './views.css', '../assistants/assistants.css'].map((path) => new URL(path, import.meta.url));
 const [withPart, withPartQuietly] = [false, true].map((isOptional) => onDemand(() => import('./views.js'), { sheet, isOptional }));
@@ -14,13 +14,19 @@ let parts;
 /** @type {import('./views.js').Views | undefined} */
 let views;
 
+/** The open conversation, and the one before it. */
+const visited = { openId: '', previousId: '' };
+
 /** @type {(use: (views: import('./views.js').Views) => unknown, isQuiet?: boolean) => unknown} */
-export const withViews = (use, isQuiet = false) => (isQuiet ? withPartQuietly : withPart)(({ Views }) => use(views ??= new Views(parts)));
+export const withViews = (use, isQuiet = false) => (isQuiet ? withPartQuietly : withPart)(({ Views }) => use(views ??= new Views(parts, visited)));
 
 /** @param {import('../app.js').Parts} all */
 export function startViews(all) {
   parts = all;
   const { apps: { commands, interactions }, channels, timeline } = parts;
+  watch(() => openPlace.channelId, (openId) => {
+    if (openId && openId !== visited.openId) Object.assign(visited, { openId, previousId: visited.openId });
+  });
   let listedAt = 0;
   const list = () => {
     if (listedAt !== tab.accountPolls) commands.loadApps();

@@ -2025,8 +2025,10 @@ type StartAssistantThreadRequest struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	ChannelId       string                 `protobuf:"bytes,1,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"`
 	ClientMessageId string                 `protobuf:"bytes,2,opt,name=client_message_id,json=clientMessageId,proto3" json:"client_message_id,omitempty"` // non-empty: a repeat is deduplicated
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Where the caller comes from; at most 230 bytes. A Slack app gets it only if the caller may read that channel.
+	ContextChannelId string `protobuf:"bytes,3,opt,name=context_channel_id,json=contextChannelId,proto3" json:"context_channel_id,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *StartAssistantThreadRequest) Reset() {
@@ -2069,6 +2071,13 @@ func (x *StartAssistantThreadRequest) GetChannelId() string {
 func (x *StartAssistantThreadRequest) GetClientMessageId() string {
 	if x != nil {
 		return x.ClientMessageId
+	}
+	return ""
+}
+
+func (x *StartAssistantThreadRequest) GetContextChannelId() string {
+	if x != nil {
+		return x.ContextChannelId
 	}
 	return ""
 }
@@ -2448,6 +2457,7 @@ type FindChannelNameRequest struct {
 	ChannelId     string                 `protobuf:"bytes,2,opt,name=channel_id,json=channelId,proto3" json:"channel_id,omitempty"` // if the caller can see this channel, `name` is ignored
 	Sequence      uint64                 `protobuf:"varint,3,opt,name=sequence,proto3" json:"sequence,omitempty"`                   // returns the time of this message in place of `channel`
 	ListedIds     []string               `protobuf:"bytes,4,rep,name=listed_ids,json=listedIds,proto3" json:"listed_ids,omitempty"` // at most 250 channels, whose names are wanted
+	FileId        string                 `protobuf:"bytes,5,opt,name=file_id,json=fileId,proto3" json:"file_id,omitempty"`          // finds the channel and the message that have this file, in place of the first three
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2510,6 +2520,13 @@ func (x *FindChannelNameRequest) GetListedIds() []string {
 	return nil
 }
 
+func (x *FindChannelNameRequest) GetFileId() string {
+	if x != nil {
+		return x.FileId
+	}
+	return ""
+}
+
 type FindChannelNameResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Channel *Channel               `protobuf:"bytes,1,opt,name=channel,proto3" json:"channel,omitempty"` // absent if the caller can see none
@@ -2519,6 +2536,7 @@ type FindChannelNameResponse struct {
 	TsOffset      uint32   `protobuf:"varint,4,opt,name=ts_offset,json=tsOffset,proto3" json:"ts_offset,omitempty"`             // what Slack's `ts` adds to the channel's sequences
 	UnixMs        int64    `protobuf:"varint,5,opt,name=unix_ms,json=unixMs,proto3" json:"unix_ms,omitempty"`                   // of `sequence`; 0: the caller cannot read that message
 	Names         []string `protobuf:"bytes,6,rep,name=names,proto3" json:"names,omitempty"`                                    // one for each of listed_ids; empty if it has none for the caller
+	Sequence      uint64   `protobuf:"varint,7,opt,name=sequence,proto3" json:"sequence,omitempty"`                             // of the message that has `file_id`; `unix_ms` is its time
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2593,6 +2611,13 @@ func (x *FindChannelNameResponse) GetNames() []string {
 		return x.Names
 	}
 	return nil
+}
+
+func (x *FindChannelNameResponse) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
 }
 
 type BindChannelNameRequest struct {
@@ -2862,11 +2887,12 @@ const file_raftogram_v1_apps_proto_rawDesc = "" +
 	"\aprompts\x18\x02 \x03(\v2\x1d.raftogram.v1.SuggestedPromptR\aprompts\"P\n" +
 	"\x0fAssistantStatus\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12)\n" +
-	"\x10loading_messages\x18\x02 \x03(\tR\x0floadingMessages\"h\n" +
+	"\x10loading_messages\x18\x02 \x03(\tR\x0floadingMessages\"\x96\x01\n" +
 	"\x1bStartAssistantThreadRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12*\n" +
-	"\x11client_message_id\x18\x02 \x01(\tR\x0fclientMessageId\"C\n" +
+	"\x11client_message_id\x18\x02 \x01(\tR\x0fclientMessageId\x12,\n" +
+	"\x12context_channel_id\x18\x03 \x01(\tR\x10contextChannelId\"C\n" +
 	"\x1cStartAssistantThreadResponse\x12#\n" +
 	"\rroot_sequence\x18\x01 \x01(\x04R\frootSequence\"\xea\x01\n" +
 	"\x19SetAssistantThreadRequest\x12\x1d\n" +
@@ -2893,21 +2919,23 @@ const file_raftogram_v1_apps_proto_rawDesc = "" +
 	"\athreads\x18\x01 \x03(\v2\x1d.raftogram.v1.AssistantThreadR\athreads\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x04R\aversion\x12!\n" +
 	"\fassistant_id\x18\x03 \x01(\tR\vassistantId\x12<\n" +
-	"\tsuggested\x18\x04 \x01(\v2\x1e.raftogram.v1.SuggestedPromptsR\tsuggested\"\x86\x01\n" +
+	"\tsuggested\x18\x04 \x01(\v2\x1e.raftogram.v1.SuggestedPromptsR\tsuggested\"\x9f\x01\n" +
 	"\x16FindChannelNameRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x02 \x01(\tR\tchannelId\x12\x1a\n" +
 	"\bsequence\x18\x03 \x01(\x04R\bsequence\x12\x1d\n" +
 	"\n" +
-	"listed_ids\x18\x04 \x03(\tR\tlistedIds\"\xd4\x01\n" +
+	"listed_ids\x18\x04 \x03(\tR\tlistedIds\x12\x17\n" +
+	"\afile_id\x18\x05 \x01(\tR\x06fileId\"\xf0\x01\n" +
 	"\x17FindChannelNameResponse\x12/\n" +
 	"\achannel\x18\x01 \x01(\v2\x15.raftogram.v1.ChannelR\achannel\x12\x17\n" +
 	"\asend_to\x18\x02 \x01(\tR\x06sendTo\x12#\n" +
 	"\rneeds_binding\x18\x03 \x01(\bR\fneedsBinding\x12\x1b\n" +
 	"\tts_offset\x18\x04 \x01(\rR\btsOffset\x12\x17\n" +
 	"\aunix_ms\x18\x05 \x01(\x03R\x06unixMs\x12\x14\n" +
-	"\x05names\x18\x06 \x03(\tR\x05names\"b\n" +
+	"\x05names\x18\x06 \x03(\tR\x05names\x12\x1a\n" +
+	"\bsequence\x18\a \x01(\x04R\bsequence\"b\n" +
 	"\x16BindChannelNameRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1d\n" +
 	"\n" +

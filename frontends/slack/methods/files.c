@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/hex.h"
 #include "base/random.h"
+#include "raftogram/v1/apps.pb-c.h"
 #include "slack/call.h"
 #include "slack/objects.h"
 #include "slack/place.h"
@@ -112,12 +113,33 @@ static json_t *description(const struct slack_call *call)
     return slack_file_json(response->file, NULL, call->base_url);
 }
 
+static json_t *shares_json(const Raftogram__V1__FindChannelNameResponse *found)
+{
+    if (found->channel == NULL) {
+        return json_object();
+    }
+    return json_pack("{s:{s:[{s:s, s:s}]}}", found->channel->is_private ? "private" : "public",
+                     slack_channel_id(found->channel).text, "ts",
+                     slack_ts(found->ts_offset, found->unix_ms, found->sequence).text, "team_id",
+                     SLACK_TEAM_ID);
+}
+
+static void on_shares(struct slack_call *call)
+{
+    (void)slack_put(call, json_object_get(call->result, "file"), "shares",
+                    shares_json(call->exchange.response));
+    slack_ok(call);
+}
+
 static void on_info(struct slack_call *call)
 {
+    const Raftogram__V1__DownloadFileResponse *response = call->exchange.response;
+    Raftogram__V1__FindChannelNameRequest find = RAFTOGRAM__V1__FIND_CHANNEL_NAME_REQUEST__INIT;
+    find.file_id = response->file->file_id;
     (void)slack_put(call, call->result, "file", description(call));
     (void)slack_put(call, call->result, "comments", json_array());
     slack_put_cursor(call, "");
-    slack_ok(call);
+    slack_request(call, DISPATCH_FIND_CHANNEL_NAME, &find.base, on_shares);
 }
 
 static void info(struct slack_call *call)

@@ -152,9 +152,14 @@ static json_t *event_json(const struct slack_batch *batch, const struct slack_ev
     const bool is_mention = event->type == SLACK_EVENT_MENTION;
     const struct slack_ts ts = slack_ts_of(batch->ts_offset, event->entry);
     if (event->type == SLACK_EVENT_THREAD_START) {
-        return json_pack("{s:s, s:{s:s, s:{}, s:s, s:s}, s:s}", "type", "assistant_thread_started",
+        json_t *context =
+            event->context == NULL
+                ? json_object()
+                : json_pack("{s:s, s:s, s:n}", "channel_id", slack_channel_id(event->context).text,
+                            "team_id", SLACK_TEAM_ID, "enterprise_id");
+        return json_pack("{s:s, s:{s:s, s:o, s:s, s:s}, s:s}", "type", "assistant_thread_started",
                          "assistant_thread", "user_id", slack_id('U', event->entry->author_id).text,
-                         "context", "channel_id", slack_channel_id(batch->channel).text,
+                         "context", context, "channel_id", slack_channel_id(batch->channel).text,
                          "thread_ts", ts.text, "event_ts", ts.text);
     }
     if (event->is_to_assistant && event->entry->thread_sequence != 0 &&

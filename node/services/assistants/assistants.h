@@ -6,9 +6,13 @@
 
 #define ASSISTANT_NEW_CHAT_PREFIX \
     "new-chat:" /* of the client id of StartAssistantThread's message */
+/* The prefix, 16 hex digits and a colon precede the id of the context's channel. */
+#define ASSISTANT_CONTEXT_OFFSET (sizeof(ASSISTANT_NEW_CHAT_PREFIX) + 16)
 
 struct channel_info;
 struct chat;
+struct dispatch;
+struct message;
 
 extern const struct service assistants_service;
 
@@ -22,5 +26,11 @@ static inline bool assistants_is_new_chat(struct bytes client_message_id)
  */
 int assistants_find(struct chat *chat, const struct channel_info *channel, struct bytes user_id,
                     struct buf *id, struct buf *prompts);
+
+/* Finds the channel that a new chat names as its context. Anybody can send a message with such an
+ * id, so its author's access is checked here. Errors: ERR_NOT_FOUND (also: they may not read it, or
+ * it is direct), those of the store. */
+int assistants_find_context(struct dispatch *dispatch, const struct message *root,
+                            struct channel_info *out);
 
 #endif

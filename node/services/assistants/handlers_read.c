@@ -7,6 +7,7 @@
 #include "chat/messages/records.h"
 #include "chat/records/record_queries.h"
 #include "dispatch/handler.h"
+#include "dispatch/login/account_status.h"
 #include "dispatch/waits.h"
 #include "raftogram/v1/apps.pb-c.h"
 #include "services/assistants/assistants.h"
@@ -65,6 +66,28 @@ int assistants_find(struct chat *chat, const struct channel_info *channel, struc
     buf_finish(&memory);
     buf_finish(&value);
     return rc == 0 && features.is_assistant == 0 ? ERR_NOT_FOUND : rc;
+}
+
+int assistants_find_context(struct dispatch *dispatch, const struct message *root,
+                            struct channel_info *out)
+{
+    const struct bytes id = message_client_id(root);
+    if (!assistants_is_new_chat(id) || id.size <= ASSISTANT_CONTEXT_OFFSET) {
+        return ERR_NOT_FOUND;
+    }
+    const struct bytes context = {(const char *)id.data + ASSISTANT_CONTEXT_OFFSET,
+                                  id.size - ASSISTANT_CONTEXT_OFFSET};
+    struct dispatch_caller author = {0};
+    struct auth_rules *rules = auth_acquire(dispatch->options.auth);
+    const enum auth_result result = account_status_find_subject(
+        dispatch, rules, message_author_id(root), true, (struct bytes){0}, &author.principal);
+    auth_release(rules);
+    if (result != AUTH_OK) {
+        return result == AUTH_NO_MEMORY ? ERR_NOMEM : ERR_NOT_FOUND;
+    }
+    const int rc = channel_access_find_named(dispatch, &author, context, CHANNEL_READ, out);
+    principal_drop(author.principal);
+    return rc == ERR_ACCESS || (rc == 0 && out->is_direct) ? ERR_NOT_FOUND : rc;
 }
 
 static char *take_text(struct bytes *list)

@@ -6,6 +6,7 @@
 #include "raftogram/v1/apps.pb-c.h"
 #include "services/assistants/assistants.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define ROWS 8
@@ -53,13 +54,22 @@ static bool start_prepare(struct work *work)
     const Raftogram__V1__StartAssistantThreadRequest *request = (const void *)work->call->request;
     const struct bytes given = bytes_of_text(request->client_message_id);
     uint8_t unique[sizeof(uint64_t)];
-    char id[sizeof(ASSISTANT_NEW_CHAT_PREFIX) + 2 * sizeof(unique)] = ASSISTANT_NEW_CHAT_PREFIX;
+    char id[COMMAND_ID_BYTES_MAX + 1] = ASSISTANT_NEW_CHAT_PREFIX;
+    const struct bytes context = bytes_of_text(request->context_channel_id);
+    if (context.size > COMMAND_ID_BYTES_MAX - ASSISTANT_CONTEXT_OFFSET || !bytes_is_utf8(context)) {
+        return work_refuse_field(work, "INVALID_FIELD",
+                                 "context_channel_id must be at most 230 bytes of UTF-8");
+    }
     if (given.size > 0) {
         store_u64(unique, checksum64(given.data, given.size));
     } else {
         random_bytes(unique, sizeof(unique));
     }
     (void)hex_write(unique, sizeof(unique), id + strlen(id));
+    if (context.size > 0) {
+        (void)snprintf(id + strlen(id), sizeof(id) - strlen(id), ":%s",
+                       request->context_channel_id);
+    }
     work->request.may_repeat = true;
     return prepare_change(work, request->channel_id,
                           (struct assistant_change){.parts = ASSISTANT_START,

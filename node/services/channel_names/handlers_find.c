@@ -7,6 +7,7 @@
 #include "dispatch/subscriptions/channel_rows.h"
 #include "raftogram/v1/apps.pb-c.h"
 #include "services/channel_names/channel_names.h"
+#include "services/files/files.h"
 
 #include <string.h>
 
@@ -94,16 +95,16 @@ static int find_name(struct finding *finding)
 }
 
 /* A manager may see a channel without being able to read it. */
-static int find_time(struct finding *finding)
+static int find_time(struct finding *finding, uint64_t sequence)
 {
     const struct work *work = finding->work;
     struct channel_info own;
     struct message_page *page = NULL;
     int rc = channel_access_find(work->dispatch, &work->call->caller,
                                  bytes_of_text(finding->channel.id), CHANNEL_READ, &own);
-    if (rc == 0 && finding->request->sequence <= own.last_sequence) {
+    if (rc == 0 && sequence <= own.last_sequence) {
         const struct channel_key key = channel_key_of(&own);
-        rc = chat_read_page(finding->chat, &key, finding->request->sequence - 1, 1, &page);
+        rc = chat_read_page(finding->chat, &key, sequence - 1, 1, &page);
     }
     if (page != NULL && page->count > 0) {
         finding->response.unix_ms = page->messages[0]->timestamp_ms;
@@ -112,15 +113,24 @@ static int find_time(struct finding *finding)
     return rc == ERR_ACCESS || rc == ERR_TRIMMED ? 0 : rc;
 }
 
+static int find_file(struct finding *finding)
+{
+    const int rc = files_find_message(finding->work, finding->request->file_id, &finding->channel,
+                                      &finding->response.sequence);
+    return rc == 0 ? find_time(finding, finding->response.sequence) : rc;
+}
+
 static int find_channel(struct finding *finding)
 {
-    int rc = find_id(finding, finding->request->channel_id, &finding->channel);
-    rc = rc == ERR_NOT_FOUND ? find_name(finding) : rc;
+    const bool is_of_file = finding->request->file_id[0] != '\0';
+    int rc = is_of_file ? find_file(finding)
+                        : find_id(finding, finding->request->channel_id, &finding->channel);
+    rc = rc == ERR_NOT_FOUND && !is_of_file ? find_name(finding) : rc;
     if (rc == 0) {
         rc = chat_find_ts_offset(finding->chat, &finding->channel, &finding->response.ts_offset);
     }
-    if (rc == 0 && finding->request->sequence != 0) {
-        rc = find_time(finding);
+    if (rc == 0 && !is_of_file && finding->request->sequence != 0) {
+        rc = find_time(finding, finding->request->sequence);
     } else if (rc == 0) {
         const struct channel_viewer viewer = {.view = &finding->lister.view};
         rc = channel_row_load(finding->chat, &finding->channel, &viewer, &finding->row);

@@ -10,6 +10,9 @@
 
 #include "dispatch/dispatch.h"
 
+struct channel_info;
+struct work;
+
 extern const struct service files_service;
 
 #define DISPATCH_DOWNLOAD_BYTES_MAX (256u << 10)
@@ -23,6 +26,11 @@ struct dispatch_download {
 };
 /* Frees what it holds. No call may be running. */
 void dispatch_download_finish(struct dispatch_download *download);
+
+/* For a read: finds the message that has a file which the caller may download.
+ * Errors: ERR_NOT_FOUND (also: it is not attached), those of the store. */
+int files_find_message(struct work *work, const char *file_id, struct channel_info *channel,
+                       uint64_t *sequence);
 
 /* For Compact: deletes the objects of all removed files from S3. On a thread that may wait. False:
  * the call's status says why not. `deleted_count` is set then too. */

@@ -8,6 +8,7 @@
 #include "dispatch/handler.h"
 #include "dispatch/shares.h"
 #include "dispatch/subscriptions/file_rows.h"
+#include "services/files/files.h"
 #include "services/files/files_state.h"
 #include "services/files/object_reader.h"
 
@@ -173,11 +174,10 @@ static bool download_prepare(struct work *work)
 }
 
 /* Errors: ERR_NOT_FOUND (also: the caller may not know of it), those of the store. */
-static int check_reader(struct work *work, const struct file *file)
+static int check_reader(struct work *work, const struct file *file, struct channel_info *channel)
 {
     struct dispatch *dispatch = work->dispatch;
     const struct dispatch_caller *caller = &work->call->caller;
-    struct channel_info channel;
     struct command sender = {.kind = COMMAND_FILE};
     int rc = ERR_NOT_FOUND;
     work_name_sender(work, &sender);
@@ -185,14 +185,14 @@ static int check_reader(struct work *work, const struct file *file)
     channel_lister_open(dispatch, caller, caller->principal ? caller->principal->subject : NULL,
                         &lister);
     if (file->state == FILE_ATTACHED) {
-        rc = moved_find_listed(dispatch->chat, &lister, file->channel_id, &channel);
-        work->is_privileged = rc == 0 && channel_is_private(&channel) && !channel.is_member;
+        rc = moved_find_listed(dispatch->chat, &lister, file->channel_id, channel);
+        work->is_privileged = rc == 0 && channel_is_private(channel) && !channel->is_member;
     } else if ((file->state == FILE_UNATTACHED || file->state == FILE_HELD) &&
                bytes_equal(file->owner, (struct bytes){sender.guard.subject, ACCOUNT_KEY_BYTES})) {
         rc = file_is_unbound(file) ? 0
-                                   : chat_find_channel(dispatch->chat, file->channel_id, &channel);
+                                   : chat_find_channel(dispatch->chat, file->channel_id, channel);
         rc = rc == ERR_NOT_FOUND
-                 ? moved_find_own(dispatch->chat, &lister, file->channel_id, &channel)
+                 ? moved_find_own(dispatch->chat, &lister, file->channel_id, channel)
                  : rc;
     }
     channel_lister_close(&lister);
@@ -200,8 +200,28 @@ static int check_reader(struct work *work, const struct file *file)
         return rc;
     }
     /* For a member, the channel starts at the floor. The leader's sweep keeps the time limits. */
-    const struct file_home home = {channel_info_life(&channel), channel.first_sequence};
+    const struct file_home home = {channel_info_life(channel), channel->first_sequence};
     return file_is_obsolete(file, home, 0) ? ERR_NOT_FOUND : 0;
+}
+
+int files_find_message(struct work *work, const char *file_id, struct channel_info *channel,
+                       uint64_t *sequence)
+{
+    uint8_t id[FILE_ID_BYTES];
+    if (!hex_read(file_id, FILE_ID_BYTES, id)) {
+        return ERR_NOT_FOUND;
+    }
+    struct buf memory = {0};
+    struct file file;
+    int rc = chat_find_file(work->dispatch->chat, id, &memory, &file);
+    if (rc == 0) {
+        rc = file.state == FILE_ATTACHED ? check_reader(work, &file, channel) : ERR_NOT_FOUND;
+    }
+    if (rc == 0) {
+        *sequence = file.sequence;
+    }
+    buf_finish(&memory);
+    return rc;
 }
 
 /* Returns where the piece ends. Unless it is the last one, that is at the end of a chunk if
@@ -273,12 +293,13 @@ static void download_read(struct work *work)
     uint8_t id[FILE_ID_BYTES];
     struct buf memory = {0};
     struct file file;
+    struct channel_info channel;
     enum object_result result = OBJECT_CHANGED;
     int rc = hex_read(request->file_id, FILE_ID_BYTES, id) ? 0 : ERR_NOT_FOUND;
     /* A file may move between the read of its record and that of its bytes. */
     for (int tries = 0; rc == 0 && result == OBJECT_CHANGED; tries++) {
         rc = tries < 2 ? chat_find_file(work->dispatch->chat, id, &memory, &file) : ERR_NOT_FOUND;
-        rc = rc == 0 ? check_reader(work, &file) : rc;
+        rc = rc == 0 ? check_reader(work, &file, &channel) : rc;
         result = rc == 0 ? read_piece(work, id, &file, &response.data) : result;
     }
     if (result == OBJECT_WAITING) {

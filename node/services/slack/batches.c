@@ -37,7 +37,7 @@ struct draft {
     size_t pressed; /* the pressed message, or its latest edit; 0: none */
     bool is_full;
     struct place home;
-    struct place origin;
+    struct place origin; /* of an interaction, or the context of a new chat */
     char origin_name[COMMAND_NAME_BYTES_MAX + 1];
 };
 
@@ -325,11 +325,30 @@ static int begin_draft(struct reading *reading)
     return 0;
 }
 
+/* The bot learns only its id. Leaves `out` as it is if there is none. */
+static int find_context(const struct reading *reading, const struct message *entry,
+                        const Raftogram__V1__Channel **out)
+{
+    struct place *origin = &reading->draft->origin;
+    const int rc = assistants_find_context(reading->bot->relay->dispatch, entry, &origin->info);
+    if (rc == 0) {
+        raftogram__v1__channel__init(&origin->row.channel);
+        origin->row.channel.channel_id = unconst(channel_plain_id(&origin->info));
+        origin->row.channel.is_private = channel_is_private(&origin->info);
+        *out = &origin->row.channel;
+    }
+    return rc == ERR_NOT_FOUND ? 0 : rc;
+}
+
 static int add(struct reading *reading, struct candidate *candidate, uint32_t attempt)
 {
     const bool is_interaction = reading->lane == SLACK_LANE_INTERACTIONS;
     int rc = reading->draft == NULL ? begin_draft(reading) : 0;
     rc = rc == 0 && is_interaction ? locate_interaction(reading, candidate) : rc;
+    const Raftogram__V1__Channel *context = NULL;
+    if (rc == 0 && candidate->type == SLACK_EVENT_MESSAGE && reading->channel.is_direct) {
+        rc = find_context(reading, candidate->entry, &context);
+    }
     if (rc != 0) {
         return rc;
     }
@@ -351,9 +370,10 @@ static int add(struct reading *reading, struct candidate *candidate, uint32_t at
         .attempt = attempt,
         .is_to_assistant = candidate->is_to_assistant,
         .reaction = {draft->parts[i].reaction, size},
+        .context = context,
         .reactor_id = message_author_id(reactor)};
     /* A change takes the frontend several calls, behind which a command would wait. */
-    draft->is_full = is_interaction || candidate->entry->kind == MESSAGE_EDIT ||
+    draft->is_full = is_interaction || context != NULL || candidate->entry->kind == MESSAGE_EDIT ||
                      draft->batch.count == SLACK_BATCH_EVENTS_MAX ||
                      draft->batch.bytes >= BATCH_BYTES;
     return 0;

@@ -45,6 +45,7 @@ struct slack_event {
     uint32_t attempt;     /* 0 at first; a node that takes over may count again */
     bool is_to_assistant; /* a person's direct message */
     struct Raftogram__V1__StoredMessage *entry;
+    const struct Raftogram__V1__Channel *context; /* of a new chat, with only its id; or NULL */
     /* The message that was changed, deleted or reacted to. For a press, the one with the button,
      * unless that is gone or the bot may not read it. For a mention, the answer whose stream the
      * entry ends. Otherwise NULL. */

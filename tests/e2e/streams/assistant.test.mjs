@@ -21,8 +21,10 @@ async function openRoot(page) {
 test('a question opens its thread, where the answer grows through a reload and a tunnel', async () => {
   app = await addApp(scene, { isAssistant: true, prompts: [{ title: 'Reset my VPN', message: 'How do I reset my VPN?' }] });
   ({ channel: { channelId } } = await app.call('OpenDirect', { userIds: ['ann'] }, RETRY));
-  const page = await scene.open(scene.ann, `#${channelId}`);
-  await see(page, '#new-chat-button');
+  const page = await scene.open(scene.ann, '#general');
+  await page.locator('#composer-text').fill('');
+  await page.evaluate((id) => { window.location.hash = id; }, channelId);
+  await see(page, '#new-chat-context', /you came from #general/i);
   await say(page, 'Is the printer working?');
   const rootSequence = await openRoot(page);
   await app.call('SetAssistantThread', { channelId, rootSequence, title: 'Printer trouble', status: { text: 'is thinking…', loadingMessages: ['Asking the toner'] } });
@@ -51,6 +53,9 @@ test('a question opens its thread, where the answer grows through a reload and a
 
   await press(page, 'New chat');
   await page.waitForURL((url) => !url.hash.includes(`/${rootSequence}/`));
+  const { messages } = await app.call('ReadHistory', { channelId });
+  // By this form, the Slack frontend knows a question that needs no greeting.
+  assert.match(messages.find(({ sequence }) => String(sequence) === rootSequence).clientMessageId, /^[0-9a-f]{12}-[0-9a-f]{32}$/);
   await app.call('SetAssistantThread', { channelId, rootSequence: await openRoot(page), suggested: { title: 'Try one:', prompts: [{ title: 'Order toner', message: 'Please order toner' }, { title: 'مرحبا', message: 'x' }] } });
   await see(page, '.assistant-prompts p', 'Try one:');
   await checkScreen(page, 'streams-prompts', '.thread-box');

@@ -121,12 +121,14 @@ describe('files', () => {
     const id = await upload('mine');
     await ok('files.completeUploadExternal', { files: [{ id }] });
     assert.equal((await ok('files.info', { file: id })).file.size, 4);
+    assert.deepEqual((await ok('files.info', { file: id })).file.shares, {});
     assert.equal((await api('files.info', { file: id }, other)).error, 'file_not_found');
     assert.equal((await api('files.completeUploadExternal', { files: [{ id }], channel_id: 'a' }, other)).error, 'file_not_found');
     assert.equal((await api('files.completeUploadExternal', { files: [{ id }], channel_id: 'nowhere' })).error, 'channel_not_found');
     await ok('files.completeUploadExternal', { files: [{ id }], channels: 'a', initial_comment: 'now' });
     assert.equal(`${(await last('a')).payload}`, 'now');
-    await ok('files.info', { file: id }, other);
+    const [[channel, [{ ts }]]] = Object.entries((await ok('files.info', { file: id }, other)).file.shares.public);
+    assert.equal((await ok('conversations.history', { channel, limit: 1 })).messages[0].ts, ts);
   });
 
   test('sizes, quotas and permissions hold', async () => {

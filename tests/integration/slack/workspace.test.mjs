@@ -92,6 +92,7 @@ test('a profile has a picture and a time zone, and a response has scopes', async
   await asRoot('SetNotifications', { settings: { timeZone: 'Asia/Kolkata' } });
   const { user: found } = await slack('users.info', { user });
   assert.deepEqual([found.tz, found.tz_offset], ['Asia/Kolkata', 19800]);
+  assert.equal((await slack('users.info', { user, include_locale: 1 })).user.locale, 'en-US');
   assert.equal(Buffer.from(await (await fetch(found.profile.image_original, { headers })).arrayBuffer()).toString('base64'), PNG);
   assert.deepEqual((await slack('users.list')).members.find(({ id }) => id === user), found);
   assert.deepEqual((await slack('users.profile.get', { user })).profile, found.profile);

@@ -959,18 +959,22 @@ class StartAssistantThreadRequest(_message.Message):
 
     CHANNEL_ID_FIELD_NUMBER: _builtins.int
     CLIENT_MESSAGE_ID_FIELD_NUMBER: _builtins.int
+    CONTEXT_CHANNEL_ID_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     client_message_id: _builtins.str
     """non-empty: a repeat is deduplicated"""
+    context_channel_id: _builtins.str
+    """Where the caller comes from; at most 230 bytes. A Slack app gets it only if the caller may read that channel."""
     def __init__(
         self,
         *,
         channel_id: _builtins.str = ...,
         client_message_id: _builtins.str = ...,
+        context_channel_id: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "client_message_id", b"client_message_id"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "client_message_id", b"client_message_id", "context_channel_id", b"context_channel_id"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -1162,12 +1166,15 @@ class FindChannelNameRequest(_message.Message):
     CHANNEL_ID_FIELD_NUMBER: _builtins.int
     SEQUENCE_FIELD_NUMBER: _builtins.int
     LISTED_IDS_FIELD_NUMBER: _builtins.int
+    FILE_ID_FIELD_NUMBER: _builtins.int
     name: _builtins.str
     """without "#" """
     channel_id: _builtins.str
     """if the caller can see this channel, `name` is ignored"""
     sequence: _builtins.int
     """returns the time of this message in place of `channel`"""
+    file_id: _builtins.str
+    """finds the channel and the message that have this file, in place of the first three"""
     @_builtins.property
     def listed_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """at most 250 channels, whose names are wanted"""
@@ -1179,10 +1186,11 @@ class FindChannelNameRequest(_message.Message):
         channel_id: _builtins.str = ...,
         sequence: _builtins.int = ...,
         listed_ids: _abc.Iterable[_builtins.str] | None = ...,
+        file_id: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "listed_ids", b"listed_ids", "name", b"name", "sequence", b"sequence"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_id", b"channel_id", "file_id", b"file_id", "listed_ids", b"listed_ids", "name", b"name", "sequence", b"sequence"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -1198,6 +1206,7 @@ class FindChannelNameResponse(_message.Message):
     TS_OFFSET_FIELD_NUMBER: _builtins.int
     UNIX_MS_FIELD_NUMBER: _builtins.int
     NAMES_FIELD_NUMBER: _builtins.int
+    SEQUENCE_FIELD_NUMBER: _builtins.int
     send_to: _builtins.str
     """The id that a send to `name` should have, also for a caller who may not read there. Empty: there is none."""
     needs_binding: _builtins.bool
@@ -1206,6 +1215,8 @@ class FindChannelNameResponse(_message.Message):
     """what Slack's `ts` adds to the channel's sequences"""
     unix_ms: _builtins.int
     """of `sequence`; 0: the caller cannot read that message"""
+    sequence: _builtins.int
+    """of the message that has `file_id`; `unix_ms` is its time"""
     @_builtins.property
     def channel(self) -> _messaging_pb2.Channel:
         """absent if the caller can see none"""
@@ -1223,10 +1234,11 @@ class FindChannelNameResponse(_message.Message):
         ts_offset: _builtins.int = ...,
         unix_ms: _builtins.int = ...,
         names: _abc.Iterable[_builtins.str] | None = ...,
+        sequence: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel", "names", b"names", "needs_binding", b"needs_binding", "send_to", b"send_to", "ts_offset", b"ts_offset", "unix_ms", b"unix_ms"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel", b"channel", "names", b"names", "needs_binding", b"needs_binding", "send_to", b"send_to", "sequence", b"sequence", "ts_offset", b"ts_offset", "unix_ms", b"unix_ms"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
