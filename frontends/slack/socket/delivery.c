@@ -4,8 +4,6 @@
 #include "services/assistants/assistants.h"
 #include "slack/socket/socket_internal.h"
 
-#include <string.h>
-
 #define PATIENCE_NS (2 * NS_PER_S) /* of each call */
 /* Later attempts are described one by one, so that one event's failure cannot keep others back. */
 #define ATTEMPTS_TOGETHER 2
@@ -37,22 +35,10 @@ static void end(struct socket *socket)
     client_session_unref(&socket->session);
 }
 
-/* The web UI's outbox joins the browser's id and a random one. */
-static bool is_from_web_ui(const char *client_message_id)
-{
-    enum { BROWSER_DIGITS = 12, RANDOM_DIGITS = 32 };
-    return strlen(client_message_id) == BROWSER_DIGITS + 1 + RANDOM_DIGITS &&
-           strspn(client_message_id, "0123456789abcdef") == BROWSER_DIGITS &&
-           client_message_id[BROWSER_DIGITS] == '-';
-}
-
 /* Returns true if the message follows. Its acknowledgement then stands for both events. */
 static bool send_thread_start(struct socket *socket, const struct slack_event *event)
 {
     enum { NO_LANE = 0xff };
-    if (is_from_web_ui(event->entry->client_message_id)) {
-        return true; /* the app's greeting and starter prompts would follow the question */
-    }
     const bool has_message =
         !assistants_is_new_chat(bytes_of_text(event->entry->client_message_id));
     struct slack_event start = *event;

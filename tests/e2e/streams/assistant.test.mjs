@@ -51,11 +51,13 @@ test('a question opens its thread, where the answer grows through a reload and a
   await see(page, '#thread .bot-layout', /Read its log.*It is out of paper again\.Did that help\?$/);
   assert.equal(await page.locator('.stream, .edited:not(.flags)').count(), 0);
 
+  await page.evaluate(() => { window.location.hash = 'general'; });
+  await page.locator('#new-chat-button').waitFor({ state: 'hidden' });
+  await page.evaluate((id) => { window.location.hash = id; }, channelId);
+  await see(page, '#new-chat-context', /#general/i);
   await press(page, 'New chat');
-  await page.waitForURL((url) => !url.hash.includes(`/${rootSequence}/`));
-  const { messages } = await app.call('ReadHistory', { channelId });
-  // By this form, the Slack frontend knows a question that needs no greeting.
-  assert.match(messages.find(({ sequence }) => String(sequence) === rootSequence).clientMessageId, /^[0-9a-f]{12}-[0-9a-f]{32}$/);
+  await openRoot(page);
+  assert.match((await app.call('ReadHistory', { channelId })).messages.at(-1).clientMessageId, /^new-chat:.*:general$/);
   await app.call('SetAssistantThread', { channelId, rootSequence: await openRoot(page), suggested: { title: 'Try one:', prompts: [{ title: 'Order toner', message: 'Please order toner' }, { title: 'مرحبا', message: 'x' }] } });
   await see(page, '.assistant-prompts p', 'Try one:');
   await checkScreen(page, 'streams-prompts', '.thread-box');

@@ -25,7 +25,7 @@ before(async () => {
   ({ team, team: { cluster: { nodes: [node] } } } = pushing);
   [bot, bob] = [await addBot(team, 'agent', ['person']), await pushing.person('bob')];
 });
-after(() => pushing.destroy().finally(() => receiver.close()));
+after(() => Promise.resolve(pushing?.destroy()).finally(() => receiver.close()));
 
 const byAnn = (method, request) => team.call(pushing.ann, method, request);
 const history = async (channelId) => (await byAnn('ReadHistory', { channelId })).messages;
@@ -201,14 +201,14 @@ test('each new message to an assistant begins a thread, which has a status, a ti
   await set('assistant.threads.setTitle', { title: 'Why?' });
   assert.deepEqual((await get()).threads.map(({ rootSequence }) => rootSequence), ['0']);
 
-  // A context needs the person's access, not the bot's. A question from the web UI causes no greeting.
+  // A context needs the person's access, not the bot's.
   const [own, other] = await Promise.all(['bob', 'agent'].map(async (name) => (await byAnn('CreatePrivateChannel', { name, memberIds: [name] })).channel.channelId));
   for (const contextChannelId of [own, other]) await bob.call('StartAssistantThread', { channelId, contextChannelId });
   await pushing.send(channelId, 'New chat', { clientMessageId: `new-chat:${'0'.repeat(16)}:${other}` }, bob.session);
-  await pushing.send(channelId, 'Typed', { clientMessageId: `${'a'.repeat(12)}-${'b'.repeat(32)}` }, bob.session);
+  await pushing.send(channelId, 'Typed', {}, bob.session);
   const typed = (await socket.withText('message', 'Typed')).payload.event;
   const contexts = socket.envelopes.flatMap(({ payload }) => payload.event.assistant_thread?.context ?? []).slice(2);
-  assert.deepEqual([contexts.map((context) => context.channel_id), typed.thread_ts], [[slackId('G', own), undefined, undefined], typed.ts]);
+  assert.deepEqual([contexts.map((context) => context.channel_id), typed.thread_ts], [[slackId('G', own), undefined, undefined, undefined], typed.ts]);
 });
 
 test('a caller has 32 waiting reads, and they check access when they wake', async (t) => {
