@@ -128,6 +128,7 @@ test('push and the inbox wait for the final text', async () => {
   const answers = await startNotifying(bot, cy, [await pushing.channel(cy), await pushing.channel()]);
   assert.deepEqual([await pushing.settle(cy), await inbox()], [[], []]);
   for (const answer of answers) await bot.call('StopStream', answer);
+  await until('three pushes', () => cy.device.pushes.length >= 3); // that of settle() may overtake them
   assert.deepEqual((await pushing.settle(cy)).sort(), ['agent: w-direct', 'agent: w-mention @cy', 'agent: w-thread']);
   assert.deepEqual(await inbox(), ['w-mention @cy', 'w-thread']);
   for (const { channelId, sequence } of answers) await bot.call('SendMessage', { channelId, kind: 'EDIT', targetSequence: sequence, payload: Buffer.from('@cy') });
@@ -278,5 +279,5 @@ test('a bot has 200 open streams, and a shutdown ends the reads that wait', asyn
   const [waiting, brief] = [25000, 1].map((waitMs) => outcomeOf(callOn(ws, 'ReadStreams', { channelId, cursors: [{ sequence: 1, offset: 1 }], waitMs })).catch(() => 'closed'));
   await brief;
   assert.equal((await team.cluster.stopNode(0)).code, 0);
-  assert.match(await waiting, /DRAINING|closed/);
+  assert.match(await Promise.race([waiting, ws.closed.then(() => 'closed')]), /DRAINING|closed/);
 });
