@@ -1,4 +1,5 @@
 /* BindChannelName, the leader's check of its command, and the statuses of its refusals. */
+#include "base/errors.h"
 #include "chat/channel_names/name_queries.h"
 #include "chat/channel_names/names.h"
 #include "dispatch/command_rows.h"
@@ -39,7 +40,8 @@ static bool bind_prepare(struct work *work)
                                  "bot_id must be the id of an account");
     }
     if (!is_admin && !may_name_channel(work, change.channel_id)) {
-        return work_refuse(work, COMMAND_CHANNEL_NOT_FOUND);
+        work_finish_with_error(work, ERR_NOT_FOUND);
+        return false;
     }
     work->further_right = is_admin || !caller->standing.has_account ? AUTH_USERS : 0;
     /* Slack's API calls this unasked, which must not raise the format. */

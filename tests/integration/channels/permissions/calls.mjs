@@ -103,6 +103,10 @@ export const CALLS = {
   StartAssistantThread: call({}),
   SetAssistantThread: call(({ root }) => ({ rootSequence: root })),
   GetAssistantThreads: call(({ root }) => ({ rootSequences: [root] })),
+  FindChannelName: call({}, (session, channel, response) => Boolean(response.channel)),
+  'FindChannelName first time': call(({ first }) => ({ sequence: first }), (session, channel, { unixMs }) => unixMs > 0),
+  // Only an admin can free the name for the next channel.
+  BindChannelName: call({ name: 'bound' }, ({ byAdmin, id }) => byAdmin('BindChannelName', { name: 'bound', botId: id })),
   DiscardUpload: call(({ fileId }) => ({ fileId })),
   UploadFile: custom(uploadFile),
   FindImported: call({ sourceKeys: ['x'] }),
@@ -136,6 +140,7 @@ export const CALLS = {
   DeleteChannel: spoiling(call()),
   ImportMessages: spoiling(call({ messages: [{ sourceKey: 'x', authorId: 'visitor', payload, timestampUnixMs: 1 }] })),
   DownloadFile: { run: downloadFile, contents: 'file' },
+  'FindChannelName file': { ...call(({ fileId }) => ({ fileId }), (session, channel, response) => Boolean(response.channel)), contents: 'file' },
   'SendMessage post': send(),
   'SendMessage reply': send(reply),
   'SendMessage alsoInChannel': send((channel) => ({ ...reply(channel), alsoInChannel: true })),
