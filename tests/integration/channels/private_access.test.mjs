@@ -39,6 +39,13 @@ const TRIMMED = 'OUT_OF_RANGE CURSOR_TRIMMED';
 const on = (more) => (channelId) => ({ channelId, ...more });
 const batch = (more) => (channelId) => ({ frame: 1, messages: [{ channelId, ...more }] });
 
+// Rows as in ON_CHANNEL, whose outcomes hold on the second cluster: the first has no accounts.
+const WITH_ACCOUNTS = {
+  ReadInteraction: [[on({ sequence: 5 }), NO_TARGET, FORBIDDEN, NO_TARGET]],
+  SetView: [[(channelId) => ({ trigger: { channelId, sequence: 5 } }), NO_TRIGGER, NO_TRIGGER, NO_TRIGGER]],
+  GetViews: [[(channelId) => ({ trigger: { channelId, sequence: 5 } }), NO_TRIGGER, NO_TRIGGER, NO_TRIGGER]],
+};
+
 // Methods that name a channel. A row is a request, and its outcome for a member who joined at message 3, a holder of
 // `manage` and a holder of `access`. For everyone else, the response must equal that for an id that never existed.
 const ON_CHANNEL = {
@@ -52,6 +59,7 @@ const ON_CHANNEL = {
   ],
   FindChannelName: [[on(), OK, OK, OK], [on({ sequence: 1 }), OK, OK, OK], [(id) => ({ listedIds: [id] }), OK, OK, OK]],
   BindChannelName: [[on({ name: 'x' }), NO_ACCOUNTS, NO_ACCOUNTS, NO_ACCOUNTS]],
+  ...Object.fromEntries(Object.entries(WITH_ACCOUNTS).map(([method, rows]) => [method, rows.map(([request]) => [request, NO_ACCOUNTS, NO_ACCOUNTS, NO_ACCOUNTS])])),
   SendMessages: [[batch(), OK, FORBIDDEN, OK], [batch({ authorId: 'ann' }), MISMATCH, FORBIDDEN, OK]],
   Publish: [[batch(), OK, FORBIDDEN, OK], [batch({ authorId: 'ann' }), MISMATCH, FORBIDDEN, OK]],
   ReadHistory: [
@@ -95,15 +103,13 @@ const ON_CHANNEL = {
   UseElement: [[on({ sequence: 1, blockId: 'b', actionId: 'x', clientMessageId: 'i' }), NO_TARGET, FORBIDDEN, NO_BUTTON], [on({ sequence: 5, blockId: 'b', actionId: 'x' }), NO_BUTTON, FORBIDDEN, NO_BUTTON]],
   PressButton: [[on({ sequence: 1, actionId: 'x' }), NO_TARGET, FORBIDDEN, NO_BUTTON], [on({ sequence: 5, actionId: 'x' }), NO_BUTTON, FORBIDDEN, NO_BUTTON]],
   GetInteraction: [[on({ sequence: 1 }), NO_TARGET, FORBIDDEN, NO_TARGET], [on({ sequence: 5 }), NO_TARGET, FORBIDDEN, NO_TARGET]],
-  ReadInteraction: [[on({ sequence: 5 }), NO_TARGET, FORBIDDEN, NO_TARGET]],
   RunShortcut: [[on({ botId: 'none', callbackId: 'x', sequence: 1 }), NO_TARGET, FORBIDDEN, NO_SHORTCUT]],
-  SetView: [[(channelId) => ({ trigger: { channelId, sequence: 5 } }), NO_TRIGGER, NO_TRIGGER, NO_TRIGGER]],
-  GetViews: [[(channelId) => ({ trigger: { channelId, sequence: 5 } }), NO_TRIGGER, NO_TRIGGER, NO_TRIGGER]],
-  AppendStream: [[on({ sequence: 1 }), NO_STREAM, FORBIDDEN, NO_STREAM]],
   StopStream: [[on({ sequence: 1 }), NO_STREAM, FORBIDDEN, NO_STREAM]],
   ReadStreams: [[on({ cursors: [{ sequence: 1 }] }), OK, FORBIDDEN, OK]],
-  StartAssistantThread: [[on(), NO_ASSISTANT, FORBIDDEN, NO_ASSISTANT]],
-  SetAssistantThread: [[on({ rootSequence: 1 }), NO_ASSISTANT, FORBIDDEN, NO_ASSISTANT]],
+  // These three refuse a caller without an account before apply looks at the channel.
+  AppendStream: [[on({ sequence: 1 }), NO_STREAM, NO_STREAM, NO_STREAM]],
+  StartAssistantThread: [[on(), NO_ASSISTANT, NO_ASSISTANT, NO_ASSISTANT]],
+  SetAssistantThread: [[on({ rootSequence: 1 }), NO_ASSISTANT, NO_ASSISTANT, NO_ASSISTANT]],
   GetAssistantThreads: [[on({ rootSequences: [1] }), OK, FORBIDDEN, OK]],
   GetPresence: [[on(), OK, FORBIDDEN, OK]],
   SendSignal: [[on({ kind: 'typing' }), OK, FORBIDDEN, OK], [on({ kind: 'typing', userId: 'ann' }), MISMATCH, FORBIDDEN, OK]],
@@ -213,6 +219,7 @@ const SLACK_FROM_LIST = ['conversations.info', 'conversations.open', 'conversati
 const SLACK_OF_APP = ['chat.postEphemeral', 'files.completeUploadExternal', 'conversations.create', 'apps.connections.open'];
 const SOCKET_EVENTS = { MESSAGE: 'message', CHANGE: 'message_changed', DELETION: 'message_deleted', REACTION: 'reaction_added',
   REMOVED_REACTION: 'reaction_removed', MENTION: 'app_mention', JOINED: 'member_joined_channel', LEFT: 'member_left_channel',
+  NEW_CHANNEL: 'channel_created', NEW_PERSON: 'team_join', ACCOUNT: 'user_change',
   THREAD_START: null, // comes with a message, and only in the app's own direct channels
   COMMAND: 'slash_commands', PRESS: 'interactive', TYPED: 'interactive' };
 const SLACK_UNRELATED = 'api.test auth.test emoji.list team.info bots.info users.list users.info users.lookupByEmail views.open views.publish views.push views.update files.getUploadURLExternal'.split(' ');
@@ -243,16 +250,20 @@ const IRC_LISTS = { LIST: ['LIST'], NAMES: ['NAMES'], WHO: ['WHO *', 'WHO ann'],
 const IRC_UNRELATED = 'PING PONG CAP AUTHENTICATE PASS NICK USER QUIT MOTD AWAY ISON LUSERS TIME USERHOST VERSION INFO WHOWAS'.split(' ');
 
 // These name a file or a hook. For a hidden channel's, the response must equal that for one that never existed.
-const ON_PART = {
+const ON_FILE = {
   DownloadFile: [({ fileId }) => ({ fileId })],
   read_file: [({ fileId }) => ({ fileId })],
   'files.info': [({ fileId }) => ({ file: slackId('F', fileId) })],
+  FindChannelName: [({ fileId }) => ({ fileId })],
+};
+const ON_PART = {
+  ...ON_FILE,
   DeleteHook: [({ hookId }) => ({ hookId })],
   AdoptHook: [({ hookId }) => ({ hookId })],
 };
 
 // The table's callers get no further than to a permission of the cluster, so the audit log names no channel.
-const REFUSED_AT_ONCE = ['BindChannelName', 'ScheduleMessage', 'MakeChannelPrivate', 'CreateInvite', 'GetUsers'];
+const REFUSED_AT_ONCE = ['BindChannelName', 'ScheduleMessage', 'MakeChannelPrivate', 'CreateInvite', 'GetUsers', ...Object.keys(WITH_ACCOUNTS)];
 
 // After one of these, the channel is of no use for another call.
 const FINAL = ['DeleteChannel', 'RemoveChannelMember', 'TrashChannel', 'conversations.leave', 'conversations.archive'];
@@ -269,9 +280,9 @@ const LISTS = {
   WatchChannels: [{}, { prefix: 'pv' }, { readerId: 'ann' }, { joinedOnly: true, readerId: 'ann' }],
 };
 
-// These have tests of their own: CreateChannel, PostToHook and ListAdminEvents below, ListHandovers and SetDisabled in
-// leavers.test.mjs, those of Import in import/, the others in private_channels.test.mjs.
-const ELSEWHERE = ['CreateChannel', 'PostToHook', 'ListAdminEvents', 'ListHandovers', 'SetDisabled',
+// These have tests of their own: CreateChannel, PostToHook, ListAdminEvents, OpenHome and UseView below, ListHandovers
+// and SetDisabled in leavers.test.mjs, those of Import in import/, the others in private_channels.test.mjs.
+const ELSEWHERE = ['CreateChannel', 'PostToHook', 'ListAdminEvents', 'OpenHome', 'UseView', 'ListHandovers', 'SetDisabled',
   'CreatePrivateChannel', 'OpenDirect', 'ImportChannel', 'ImportMessages', 'FindImported'];
 
 // Neither their requests nor their responses name a channel. Backup holds everything, as the manual says. What a
@@ -284,7 +295,7 @@ const UNRELATED = `Status TransferLeadership Compact ListKeys Backup Verify AddM
   SetPreference ListPreferences GetPushKey RegisterPush UnregisterPush TestPush ImportUser SetNotifications GetNotifications StopMail
   RequestPasswordReset SetEmail ConfirmEmail TestMail GetMailStatus
   SetEmoji DeleteEmoji ListEmoji GetEmoji CancelScheduled
-  BeginTotp ConfirmTotp RemoveTotp SetCommands ListCommands SetAppFeatures ListApps OpenHome UseView
+  BeginTotp ConfirmTotp RemoveTotp SetCommands ListCommands SetAppFeatures ListApps
   SetGuest SetGroup DeleteGroup ListGroups SetOrganization GetOrganization GetLogo`.split(/\s+/);
 
 // `page`: must not mention the channel. `protocol`: serves the methods above.
@@ -441,7 +452,10 @@ describe('a private channel', () => {
       'a removed member': team.as('removed', 'reader'),
     };
     insiders = [team.as('late', 'none'), team.as('manager', 'manager'), team.as('backend', 'backend')];
-    listsBefore = await Promise.all(Object.values(outsiders).map(listsOf));
+    listsBefore = await until('complete indexes', async () => {
+      const lists = await Promise.all(Object.values(outsiders).map(listsOf));
+      return lists.flat().every(({ text }) => !text.includes('"isPartial":true')) && lists;
+    });
     hidden = await createChannel();
     await team.by('ann', 'OpenDirect', { userIds: ['bob'] });
   });
@@ -614,6 +628,7 @@ describe('a channel that somebody has used', () => {
     founder: {channels: {"*": [read, send, create, manage]}, cluster: [users], conversations: [create]}
     starter: {channels: {"*": [read, send, create]}, conversations: [create]}
     keeper: {cluster: [users], conversations: [manage]}
+    backend: {conversations: [access]}
 `;
   const NO_PARTS = { fileId: '0'.repeat(32), hookId: '0'.repeat(32) };
   const SHOWING = ['ListChannels', 'ListUnread', 'ListInbox', 'ListThreads', 'SearchMessages', 'WatchChannels',
@@ -680,6 +695,7 @@ describe('a channel that somebody has used', () => {
     await untilLists(headers, (shown) =>
       assert.deepEqual(SHOWING.filter((name) => !shown.some(({ method, text }) => method === name && [channelId, slackId('', channelId)].some((id) => text.includes(id)))), []));
     assert.equal(await call('http', follower, headers, 'DownloadFile', parts), SECRET);
+    assert.equal((await team.call(headers, 'FindChannelName', { fileId: parts.fileId })).channel.channelId, channelId);
 
     const open = (method, request) => Promise.all(['grpc', 'connect', 'ws'].map((protocol) => openStream(team, protocol, follower, headers, method, request)));
     const [readers, watchers, irc] = await Promise.all([open('Subscribe', { channelId }), open('WatchChannels', {}), openIrc(userId, headers)]);
@@ -766,8 +782,22 @@ describe('a channel that somebody has used', () => {
     const { parts } = await fill(channelId, 'app', headers);
     const buttons = [{ actionId: 'go', label: 'Go' }];
     const asked = await team.call(headers, 'SendMessage', { channelId, payload: base64(SECRET), buttons });
+    const { shares } = (await overSlack(follower, headers, 'files.info', { file: slackId('F', parts.fileId) })).file;
+    assert.deepEqual([Object.keys(shares), Object.keys(shares.private)], [['private'], [slackId('G', channelId)]]);
+    await team.call(headers, 'SetAppFeatures', { features: { events: ['channel_created', 'team_join', 'user_change'] } });
     const socket = await SlackSocket.open(follower, token);
     t.after(() => socket.ws.terminate());
+
+    // These events arrive in order, so one about the private channel would precede that about the public one.
+    const unseen = await create();
+    const newcomer = await team.join('nia', ['plain']);
+    await byAnn('AddChannelMembers', { channelId: unseen, userIds: ['nia'] });
+    await team.call(newcomer, 'SetProfile', { displayName: 'Nia' });
+    const announced = await create('announced');
+    assert.equal((await socket.next('channel_created')).payload.event.channel.id, slackId('C', announced));
+    assert.doesNotMatch(JSON.stringify(socket.envelopes), new RegExp(`${unseen}|${slackId('', unseen)}`));
+    for (const id of [unseen, announced]) await remove(id);
+
     async function causeEvents(text) {
       const send = async (kind, targetSequence, payload = '') => (await byAnn('SendMessage', { channelId, kind, targetSequence, payload: base64(payload) })).sequence;
       const sequence = await send('MESSAGE', 0, `@app ${text}`);
@@ -798,7 +828,7 @@ describe('a channel that somebody has used', () => {
     assert.deepEqual(later().map(kindOf).filter((kind) => kind !== 'channel_leave').sort(), ['app_mention', 'interactive', 'slash_commands']);
     assert.doesNotMatch(JSON.stringify(later()), new RegExp(`${NAME}|${SECRET}|afterwards`));
 
-    assert.deepEqual(await differences(follower, headers, { 'files.info': ON_PART['files.info'] }, parts, NO_PARTS), []);
+    assert.deepEqual(await differences(follower, headers, ON_FILE, parts, NO_PARTS), []);
     const fetchFile = async ({ fileId }) => (await exchange(follower, `/slack/files/${slackId('F', fileId)}/said.txt`, { headers })).status;
     assert.deepEqual([await fetchFile(parts), await fetchFile(NO_PARTS)], [404, 404]);
     const { upload_url: url, file_id: id } = await overSlack(follower, headers, 'files.getUploadURLExternal', { filename: 'x', length: 1 });
@@ -823,4 +853,62 @@ describe('a channel that somebody has used', () => {
       await remove(channelId);
     });
   }
+
+  /** Resolves to the new bot's headers. @param {string} userId @param {string} role */
+  async function createBot(userId, role) {
+    await team.call(team.root, 'CreateBot', { userId, roles: [role] });
+    return bearer((await team.call(team.root, 'CreateToken', { userId, name: 'test' })).token);
+  }
+
+  test('allows insiders with accounts what the table says, and only access finds an earlier file', async () => {
+    const callers = [await createBot('late', 'plain'), await createBot('manager', 'keeper'), await createBot('backend', 'backend')];
+    const { channelId } = (await byAnn('CreatePrivateChannel', { name: NAME, history: 'SINCE_JOIN' })).channel;
+    const { fileId } = await upload(leader, channelId, SECRET, { name: 'said.txt', headers: ann });
+    const say = (more) => byAnn('SendMessage', { channelId, payload: base64(SECRET), ...more });
+    await say({ fileIds: [fileId] });
+    await byAnn('AddChannelMembers', { channelId, userIds: ['late'] });
+    await Promise.all([say(), say(), say()]);
+    await team.grpc(follower, ann, 'ListChannels'); // the follower catches up
+    for (const { method, row: [request, ...outcomes], protocol } of casesOf(WITH_ACCOUNTS)) {
+      const seen = await Promise.all(callers.map((headers) => outcomeOf(call(protocol, follower, headers, method, request(channelId)))));
+      assert.deepEqual(seen, outcomes, `${method} over ${protocol}`);
+    }
+    const [late, manager, backend] = callers;
+    const { AppendStream, StartAssistantThread, SetAssistantThread } = ON_CHANNEL;
+    for (const { method, row: [request], protocol } of casesOf({ AppendStream, StartAssistantThread, SetAssistantThread })) {
+      assert.equal(await outcomeOf(call(protocol, follower, manager, method, request(channelId))), FORBIDDEN, `${method} over ${protocol}`);
+    }
+    for (const headers of [late, manager]) assert.deepEqual(await differences(follower, headers, ON_FILE, { fileId }, NO_PARTS), []);
+    assert.equal((await team.call(backend, 'FindChannelName', { fileId })).channel.channelId, channelId);
+    await remove(channelId);
+  });
+
+  test("is absent with its trigger and its modal, if it is somebody else's direct channel with an app", async () => {
+    const [app, rival, eve] = [await createBot('forms', 'plain'), await createBot('rival', 'mighty'), await team.join('eve', ['mighty'])];
+    for (const botId of ['forms', 'rival']) await team.call(team.root, 'SetAppFeatures', { botId, features: { hasHome: true, shortcuts: [{ callbackId: 'new', name: 'New' }] } });
+    const { channelId, sequence } = await byAnn('RunShortcut', { botId: 'forms', callbackId: 'new' });
+    const content = JSON.stringify({ type: 'modal', title: { type: 'plain_text', text: NAME }, blocks: [], notify_on_close: true });
+    const byTrigger = (more) => (id) => ({ trigger: { channelId: id, sequence }, ...more });
+    const { viewId } = (await team.call(app, 'SetView', byTrigger({ content })(channelId))).view;
+    assert.equal((await team.grpc(follower, ann, 'GetViews', byTrigger()(channelId))).views[0].viewId, viewId);
+    await team.call(app, 'ReadInteraction', { channelId, sequence });
+
+    const unknownId = viewId.slice(0, -1) + (viewId.endsWith('0') ? '1' : '0');
+    const byView = (more) => (id) => ({ viewId: id, ...more });
+    const onTrigger = { SetView: [byTrigger({ content })], GetViews: [byTrigger()], ReadInteraction: [on({ sequence })] };
+    const onView = { SetView: [byView({ operation: 'UPDATE', content })], GetViews: [byView()], UseView: ['SUBMIT', 'CLOSE'].map((operation) => byView({ operation })) };
+    for (const headers of [rival, eve]) {
+      assert.deepEqual(await differences(follower, headers, onTrigger, channelId, NEVER), []);
+      // Reading or closing an unknown view succeeds, which differences() would report.
+      for (const { method, row, protocol } of casesOf(onView)) {
+        const [real, never] = await Promise.all([viewId, unknownId].map((id) => observe(protocol, follower, headers, method, row(id))));
+        assert.deepEqual(real, never, `${method} over ${protocol}`);
+      }
+    }
+    assert.equal((await byAnn('GetViews', byTrigger()(channelId))).views[0].viewId, viewId);
+    // These two respond with the caller's own direct channel.
+    const home = await team.call(eve, 'OpenHome', { botId: 'forms' });
+    assert.equal(home.channelId, (await team.call(eve, 'OpenDirect', { userIds: ['forms'] })).channel.channelId);
+    assert.equal((await byAnn('UseView', { viewId, operation: 'CLOSE' })).channelId, channelId);
+  });
 });
