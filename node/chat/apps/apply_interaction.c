@@ -144,7 +144,7 @@ static enum command_outcome find_button(struct step *step)
         const uint64_t latest = step->edit != NULL ? step->edit->sequence : 0;
         return extras.layout != NULL && step->interaction.edit_sequence <= latest
                    ? COMMAND_OK
-                   : COMMAND_BUTTON_NOT_FOUND;
+                   : COMMAND_ELEMENT_NOT_FOUND;
     }
     for (size_t i = 0; i < extras.button_count; i++) {
         if (bytes_equal(bytes_of_text(extras.buttons[i].action_id), step->interaction.action_id)) {

@@ -26,6 +26,8 @@ static const struct refusal_row refusals[] = {
      "no bot has a command of this name"},
     {COMMAND_BUTTON_NOT_FOUND, DISPATCH_NOT_FOUND, "BUTTON_NOT_FOUND",
      "the message has no button with this action_id, or an edit has removed it"},
+    {COMMAND_ELEMENT_NOT_FOUND, DISPATCH_NOT_FOUND, "BUTTON_NOT_FOUND",
+     "no element has this block_id and action_id, or an update has removed it"},
     {COMMAND_BOT_UNAVAILABLE, DISPATCH_FAILED_PRECONDITION, "BOT_UNAVAILABLE",
      "the bot is disabled, or is the caller itself"},
     {COMMAND_BOT_NOT_IN_CHANNEL, DISPATCH_PERMISSION_DENIED, "FORBIDDEN",

@@ -153,7 +153,7 @@ static void use_element_applied(struct work *work)
 {
     const struct dispatch_status *refusal = work->kept;
     if (refusal != NULL && work->request.outcome == NODE_OK &&
-        work->request.result.outcome == COMMAND_BUTTON_NOT_FOUND) {
+        work->request.result.outcome == COMMAND_ELEMENT_NOT_FOUND) {
         work->call->status = *refusal;
         dispatch_finish_work(work, NULL);
     } else {

@@ -96,7 +96,7 @@ static bool plan_with_root(struct view_write *write, const json_t *root)
     if (write->change.operation == VIEW_USE_ELEMENT) {
         if (!blocks_find(root, request->block_id, request->action_id, &element) ||
             !blocks_is_dispatched(&element)) {
-            return work_refuse(write->work, COMMAND_BUTTON_NOT_FOUND);
+            return work_refuse(write->work, COMMAND_ELEMENT_NOT_FOUND);
         }
         add_interaction(write, INTERACTION_VIEW_ELEMENT, &element);
         return add_values(write, root, &element);

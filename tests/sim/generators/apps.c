@@ -223,7 +223,8 @@ static void follow_interaction(struct model *model, const struct team_entry *ent
     const bool is_offered = is_element ? origin.has_layout : origin.button != 0;
     const enum command_outcome outcome = entry->result.outcome;
     if ((outcome == COMMAND_COMMAND_NOT_FOUND && origin.bot != TEAM_NONE) ||
-        (outcome == COMMAND_BUTTON_NOT_FOUND && is_offered)) {
+        ((outcome == COMMAND_BUTTON_NOT_FOUND || outcome == COMMAND_ELEMENT_NOT_FOUND) &&
+         is_offered)) {
         team_expect(entry, COMMAND_OK);
     }
     if (outcome != COMMAND_OK) {

@@ -71,7 +71,8 @@ static void test_messenger_writes_look_as_the_contract_says(void **state)
     assert_camel(&send, "{\"channelId\":\"\",\"authorId\":\"\",\"payload\":\"\","
                         "\"clientMessageId\":\"\",\"kind\":\"MESSAGE\","
                         "\"targetSequence\":\"0\",\"fileIds\":[],\"mentioned\":null,"
-                        "\"inThread\":false,\"alsoInChannel\":false,\"aboutChannelId\":\"\"}");
+                        "\"inThread\":false,\"alsoInChannel\":false,\"aboutChannelId\":\"\","
+                        "\"layout\":\"\",\"isStreaming\":false,\"aboutThreadSequence\":\"0\"}");
     send.channel_id = TEXT("c");
     send.author_id = TEXT("a\"b");
     send.payload = (ProtobufCBinaryData)BYTES("\xFB\xEF\xFF!");
@@ -79,7 +80,8 @@ static void test_messenger_writes_look_as_the_contract_says(void **state)
     assert_camel(&send, "{\"channelId\":\"c\",\"authorId\":\"a\\\"b\",\"payload\":\"++//IQ==\","
                         "\"clientMessageId\":\"m-1\",\"kind\":\"MESSAGE\","
                         "\"targetSequence\":\"0\",\"fileIds\":[],\"mentioned\":null,"
-                        "\"inThread\":false,\"alsoInChannel\":false,\"aboutChannelId\":\"\"}");
+                        "\"inThread\":false,\"alsoInChannel\":false,\"aboutChannelId\":\"\","
+                        "\"layout\":\"\",\"isStreaming\":false,\"aboutThreadSequence\":\"0\"}");
 
     Raftogram__V1__SendMessageResponse sent = RAFTOGRAM__V1__SEND_MESSAGE_RESPONSE__INIT;
     assert_camel(&sent, "{\"sequence\":\"0\",\"deduplicated\":false}");

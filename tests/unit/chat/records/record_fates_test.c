@@ -49,7 +49,10 @@ static bool names(const struct sample *sample, const struct owner *owner)
         return parts.life == owner->life || contains_word(value, owner->id) ||
                bytes_equal(parts.text, bytes_of_text(owner->id));
     }
-    return person_is(person, parts.person) || contains_word(value, owner->id) ||
+    /* The key of a view names its app too. */
+    return person_is(person, parts.person) ||
+           bytes_equal(parts.id, (struct bytes){person->subject, sizeof(person->subject)}) ||
+           contains_word(value, owner->id) ||
            contains(value, person->subject, sizeof(person->subject)) ||
            contains(value, &person->reader, sizeof(person->reader));
 }
