@@ -1,5 +1,6 @@
 /* After an erasure, the deletion of a channel and a restore, the records remain that their rows
  * say. Whose a record is, is decided here by its bytes, and not by the checker. */
+#include "chat/attention/additions.h"
 #include "chat/hooks/hook.h"
 #include "chat/records/record_restore.h"
 #include "lib/store_memory.h"
@@ -49,10 +50,11 @@ static bool names(const struct sample *sample, const struct owner *owner)
         return parts.life == owner->life || contains_word(value, owner->id) ||
                bytes_equal(parts.text, bytes_of_text(owner->id));
     }
-    /* The key of a view names its app too. */
-    return person_is(person, parts.person) ||
-           bytes_equal(parts.id, (struct bytes){person->subject, sizeof(person->subject)}) ||
-           contains_word(value, owner->id) ||
+    /* A view is its app's too. A list of additions names the adder, but is the added person's. */
+    const bool is_app =
+        sample->type != &addition_list_record &&
+        bytes_equal(parts.id, (struct bytes){person->subject, sizeof(person->subject)});
+    return is_app || person_is(person, parts.person) || contains_word(value, owner->id) ||
            contains(value, person->subject, sizeof(person->subject)) ||
            contains(value, &person->reader, sizeof(person->reader));
 }
