@@ -250,8 +250,20 @@ enum {
     MESSAGE_MENTIONS_SIZE = 10, /* of the list that follows the files */
     MESSAGE_THREAD_SEQUENCE = 11,
     MESSAGE_EXTRAS_SIZE = 12, /* of what follows the mentions */
-    MESSAGE_FIELDS = 12,
+    /* In its place. Release 0.2.0 then reports a newer version, not a damaged row. */
+    MESSAGE_RICH_EXTRAS_SIZE = 13,
+    MESSAGE_FIELDS = 12, /* of one row */
 };
+
+/* Returns the field that has their size; 0 if they are malformed. */
+static unsigned choose_extras_field(struct bytes data)
+{
+    struct message_extras extras;
+    if (!message_extras_decode(data, &extras)) {
+        return 0;
+    }
+    return message_extras_are_rich(&extras) ? MESSAGE_RICH_EXTRAS_SIZE : MESSAGE_EXTRAS_SIZE;
+}
 
 static bool has_fields(const struct message *message)
 {
@@ -274,7 +286,11 @@ static size_t put_message_fields(uint8_t *out, const struct message *message)
     size += fields_put(out + size, MESSAGE_ATTENTION, message_attention(message));
     size += fields_put(out + size, MESSAGE_MENTIONS_SIZE, message->mentions_size);
     size += fields_put(out + size, MESSAGE_THREAD_SEQUENCE, message->thread_sequence);
-    return size + fields_put(out + size, MESSAGE_EXTRAS_SIZE, message->extras_size);
+    if (message->extras_size > 0) {
+        size += fields_put(out + size, choose_extras_field(message_extras(message)),
+                           message->extras_size);
+    }
+    return size;
 }
 
 size_t row_message_body_size(uint64_t channel_number, const struct message *message)
@@ -310,7 +326,8 @@ void row_message_encode(uint64_t channel_number, const struct message *message, 
     put_bytes(body, (struct bytes){message->data, message_data_bytes(message)});
 }
 
-static int take_message_fields(struct bytes_reader *reader, struct row_message *out)
+static int take_message_fields(struct bytes_reader *reader, struct row_message *out,
+                               uint64_t *extras_field)
 {
     struct bytes_reader fields = bytes_reader_of(take_bytes(reader, fields_take_integer(reader)));
     uint64_t number = 0, value;
@@ -339,7 +356,9 @@ static int take_message_fields(struct bytes_reader *reader, struct row_message *
             out->mentions.size = value;
         } else if (number == MESSAGE_THREAD_SEQUENCE) {
             out->thread_sequence = value;
-        } else if (number == MESSAGE_EXTRAS_SIZE && value <= MESSAGE_EXTRAS_BYTES_MAX) {
+        } else if ((number == MESSAGE_EXTRAS_SIZE || number == MESSAGE_RICH_EXTRAS_SIZE) &&
+                   *extras_field == 0 && value <= MESSAGE_EXTRAS_BYTES_MAX) {
+            *extras_field = number;
             out->extras.size = value;
         } else {
             return ERR_VERSION;
@@ -357,9 +376,10 @@ int row_message_decode(struct bytes body, struct row_message *out)
     message.timestamp_ms = fields_unzigzag(fields_take_integer(&reader));
     uint64_t author_size = fields_take_integer(&reader);
     uint64_t client_id_size = fields_take_integer(&reader);
+    uint64_t extras_field = 0;
     if ((author_size & ROW_MESSAGE_HAS_FIELDS) != 0) {
         author_size -= ROW_MESSAGE_HAS_FIELDS;
-        int rc = take_message_fields(&reader, &message);
+        int rc = take_message_fields(&reader, &message, &extras_field);
         if (rc != 0) {
             return rc;
         }
@@ -376,7 +396,7 @@ int row_message_decode(struct bytes body, struct row_message *out)
     message.sender_id = take_bytes(&reader, message.sender_id.size);
     if (reader.failed || !message_files_are_valid(message.files) ||
         !message_mentions_are_valid(message.mentions) ||
-        (message.extras.size > 0 && !message_extras_are_valid(message.extras)) ||
+        (message.extras.size > 0 && choose_extras_field(message.extras) != extras_field) ||
         author_size > STORE_ID_BYTES_MAX || client_id_size > STORE_ID_BYTES_MAX ||
         message.payload.size > STORE_PAYLOAD_BYTES_MAX) {
         return ERR_CORRUPT;

@@ -2,6 +2,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { Team, bearer } from '../integration/lib/accounts.mjs';
+import { saveSecret } from '../integration/lib/logins.mjs';
+import { addBot } from '../integration/streams/streaming.mjs';
 import { until } from '../integration/lib/cluster.mjs';
 import { RELEASES, TODAY, assertNothingQuarantined, createCluster, execute, start, stop, succeed } from './lib/builds.mjs';
 
@@ -94,4 +97,20 @@ test('a raftogramctl without store format 4 saves the backup of a new cluster, a
     assert.equal(code, 1);
     assert.match(stderr, /format|version/);
   }
+});
+
+test("the raftogramctl of 0.2.0 saves a backup with a bot's blocks, and does not call it damaged", async (t) => {
+  const team = await Team.create({ size: 1 });
+  t.after(() => team.destroy());
+  await team.start();
+  const { dir, nodes: [node] } = team.cluster;
+  const { token } = await addBot(team, 'agent', ['member']);
+  await team.connect(node, bearer(token), 'SendMessage', { channelId: 'a', layout: '{"blocks":[{"type":"divider"}],"text":"line"}' });
+  const [release, backup] = [RELEASES.find(({ format }) => format === 11), join(dir, 'blocks.backup')];
+  await succeed(release.ctl, ['backup', 'save', backup, '-addr', node.grpc, '-token-file', saveSecret(dir, 'token', team.operator.authorization.slice(7))]);
+  await succeed(TODAY.ctl, ['backup', 'verify', backup]);
+  const { code, stderr } = await execute(release.ctl, ['backup', 'verify', backup]);
+  assert.equal(code, 1);
+  assert.match(stderr, /format|version/);
+  assert.doesNotMatch(stderr, /damage|corrupt/);
 });

@@ -82,6 +82,8 @@ export async function observeSlack(facts, team) {
   await call('conversations.open', { users: user });
   await call('conversations.list', { limit: 2 });
   await call('users.conversations');
+  // The raftogramctl of 0.2.0 reads no backup with blocks. formats.test.mjs has its refusal.
+  assert.ok((await callSlack(node, token, 'chat.delete', { channel, ts })).ok);
   await call('conversations.archive', { channel });
   for (const [name, ...request] of [
     ['an unknown method', token, 'absent.method'],
