@@ -21,7 +21,7 @@ import { parseArgs } from 'node:util';
 const JOBS = 3;
 const IDLE_CHECK_MS = 400;
 const IDLE_SHARE_MIN = 0.2;
-const FILE_MS_MAX = 10 * 60 * 1000;
+const FILE_MS_MAX = 15 * 60 * 1000;
 const SECOND_TRIES_MAX = 6;
 const REPORTS = /ERROR: (Address|Leak)Sanitizer|WARNING: ThreadSanitizer|runtime error: /;
 

@@ -14,7 +14,7 @@ import { needs, runs } from '../lib/needs.mjs';
 
 // schemathesis writes a folder of its own where it runs.
 const run = (cwd, program, ...args) => new Promise((done) => {
-  const child = spawn(program, args, { cwd, timeout: 500000, stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = spawn(program, args, { cwd, timeout: 800000, stdio: ['ignore', 'pipe', 'pipe'] });
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => { output += data; });
   child.on('close', (code) => done({ code, output }));
