@@ -49,8 +49,7 @@ bool slack_is_private_answer(const Raftogram__V1__StoredMessage *message)
     const bool is_random =
         id.size == SLACK_MESSAGE_ID_BYTES - 1 &&
         (slack_lacks_attachments(message) || slack_has_flat_attachments(message));
-    const bool is_ours =
-        is_random || bytes_has_prefix(id, bytes_of_text(SLACK_ACK_ID_PREFIX "pv"));
+    const bool is_ours = is_random || bytes_has_prefix(id, bytes_of_text(SLACK_ACK_ID_PREFIX "pv"));
     return message->subject_case == RAFTOGRAM__V1__STORED_MESSAGE__SUBJECT_ABOUT_CHANNEL_ID ||
            (is_ours && message->client_message_id[id.size - 1] == SLACK_PRIVATE_MARK);
 }
