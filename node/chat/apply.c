@@ -114,11 +114,14 @@ static int prepare_format(struct chat *chat, unsigned format, uint64_t now_ms)
         working->command_format >= COMMAND_RESTRICTIONS_FORMAT) {
         return 0;
     }
+    const uint32_t format_before = working->command_format;
+    const bool has_accounts = atomic_load(&chat->account_changes.has_accounts);
     working->command_format = format;
-    int rc = atomic_load(&chat->account_changes.has_accounts)
-                 ? addresses_build_indexes(chat, now_ms)
-                 : 0;
+    int rc = has_accounts ? addresses_build_indexes(chat, now_ms) : 0;
     rc = rc == 0 ? names_begin_offsets(chat) : rc;
+    if (!has_accounts) {
+        working->command_format = format_before; /* a new cluster's first command is known by it */
+    }
     if (rc == 0) {
         apply_settle_changes(chat);
     }
