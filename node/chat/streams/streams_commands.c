@@ -121,6 +121,9 @@ static void sweep(struct step *step, struct command_result *out)
         records->rc = apply_force_edit(records->chat, channel, &edit, &out->outcome);
     } else {
         step->stream.stored_id = channel_id(channel);
+        if (step->stream.active_ms > records->now_ms) {
+            step->stream.active_ms = records->now_ms;
+        }
         RECORDS_PUT(records, &step->stream, stream_record, change->life, change->sequence);
     }
     channel->pins--;

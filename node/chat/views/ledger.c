@@ -127,7 +127,9 @@ bool ledger_expire(struct ledger *ledger, uint64_t now_ms)
 {
     const size_t count = ledger->count;
     for (size_t i = count; i-- > 0;) {
-        if (ledger->entries[i].time_ms + VIEW_LIFETIME_MS <= now_ms) {
+        /* What a wrong clock has stamped must not stay until that time. */
+        const uint64_t time_ms = ledger->entries[i].time_ms;
+        if (time_ms + VIEW_LIFETIME_MS <= now_ms || time_ms > now_ms + VIEW_LIFETIME_MS) {
             ledger_remove(ledger, &ledger->entries[i]);
         }
     }

@@ -51,7 +51,10 @@ static int look_at(struct job_step *step, struct bytes key, struct bytes value)
     }
     const bool is_gone =
         rc != 0 || channel_info_life(&channel) != at.life || at.sequence < channel.first_sequence;
-    if (is_gone || !bytes_equal(stream.stored_id, bytes_of_text(channel.id))) {
+    /* A wrong clock has stamped its last piece. The silence then counts from now. */
+    const bool is_ahead =
+        (int64_t)stream.active_ms > step->node->log_time_ms + (int64_t)STREAM_SILENCE_MS;
+    if (is_gone || is_ahead || !bytes_equal(stream.stored_id, bytes_of_text(channel.id))) {
         return propose(step, &at, 0); /* no log is empty, so this ends no answer */
     }
     return step->node->log_time_ms >= (int64_t)(stream.active_ms + STREAM_SILENCE_MS)

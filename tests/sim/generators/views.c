@@ -17,6 +17,7 @@ struct model {
         uint64_t opened_ms[IDS];
     } pairs[TEAM_PEOPLE][TEAM_BOTS];
     uint64_t now_ms;
+    bool has_turned_back; /* log time has, by more than a lifetime, which ends modals */
     uint64_t hash_count;
 };
 
@@ -78,7 +79,8 @@ static bool generate(void *context, struct team_draft *draft)
 
 static bool is_certain(const struct model *model, const struct pair *pair, uint64_t id)
 {
-    return id == VIEW_HOME_ID || model->now_ms < pair->opened_ms[id] + VIEW_LIFETIME_MS;
+    return id == VIEW_HOME_ID ||
+           (!model->has_turned_back && model->now_ms < pair->opened_ms[id] + VIEW_LIFETIME_MS);
 }
 
 static void follow_change(struct model *model, const struct team_entry *entry,
@@ -113,6 +115,8 @@ static void follow(void *context, const struct team_entry *entry)
     if ((uint64_t)command->timestamp_ms > model->now_ms) {
         model->now_ms = (uint64_t)command->timestamp_ms;
     }
+    model->has_turned_back |= command->kind == COMMAND_VIEW &&
+                              (uint64_t)command->timestamp_ms + VIEW_LIFETIME_MS < model->now_ms;
     if (entry->result.outcome != COMMAND_OK) {
         return;
     }
