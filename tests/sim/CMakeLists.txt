@@ -72,7 +72,7 @@ set_tests_properties(node_sim_replicas PROPERTIES TIMEOUT 600 LABELS sim)
 add_test(NAME node_sim_reads COMMAND raftogram-sim --seed 6000000000 --runs 60)
 set_tests_properties(node_sim_reads PROPERTIES TIMEOUT 600 LABELS sim)
 # From 8000000000 on, a third have a team. These must exercise every kind of command and every job.
-add_test(NAME node_sim_team COMMAND raftogram-sim --team --coverage --seed 8000000000 --runs 310)
+add_test(NAME node_sim_team COMMAND raftogram-sim --team --coverage --seed 8000000000 --runs 432)
 set_tests_properties(node_sim_team PROPERTIES TIMEOUT 600 LABELS sim)
 # From 9000000000 on, half of the clusters begin with the newest command format, as the daemon's do.
 add_test(NAME node_sim_finalized COMMAND raftogram-sim --seed 9000000000 --runs 86)

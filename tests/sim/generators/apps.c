@@ -204,15 +204,15 @@ static void follow_interaction(struct model *model, const struct team_entry *ent
     struct interaction interaction;
     CHECK(interaction_of_command(&entry->command, &interaction) == 0);
     const bool is_element = interaction.type == INTERACTION_ELEMENT;
-    if (interaction.type != INTERACTION_PLAIN && !is_element) {
-        return;
-    }
     const int person = team_find_person(interaction.user_id);
     if (interaction.type == INTERACTION_HOME_OPENED) { /* of views.c */
         if (entry->result.created) {
             memcpy(model->directs[person][team_find_bot(interaction.bot_id)].id,
                    interaction.new_id.data, PRIVATE_ID_BYTES);
         }
+        return;
+    }
+    if (interaction.type != INTERACTION_PLAIN && !is_element) {
         return;
     }
     const int channel = team_find_channel(interaction.channel_id);
