@@ -273,6 +273,10 @@ function checkNodes(text, nodes) {
     assert.ok(ATTRIBUTES[name], `<${name}> of ${JSON.stringify(text)}`);
     for (const key of Object.keys(attributes)) assert.ok(ATTRIBUTES[name].includes(key), `${key} of <${name}>`);
     if (name !== 'a') continue;
+    if (attributes.href.startsWith('mailto:')) {
+      assert.equal(decodeURIComponent(attributes.href), `mailto:${textOf(children)}`, JSON.stringify(text));
+      continue;
+    }
     assert.match(attributes.href, /^(https?:\/\/[^/]|#)/, JSON.stringify(text));
     if (attributes.href[0] === '#') continue;
     assert.equal(attributes.rel, 'noopener noreferrer');
