@@ -11,7 +11,7 @@
 
 #define LOOKS_MAX 1024 /* index entries of one step */
 /* Other sends wait while a batch is applied, so it is small until its messages are this late. */
-#define LATE_MS 3500
+#define LATE_MS 3000
 /* The last message may exceed these three. */
 #define BATCH_WEIGHT (DUE_ITEMS_MAX / 4)
 #define LATE_BATCH_WEIGHT DUE_ITEMS_MAX
