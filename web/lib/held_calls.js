@@ -48,7 +48,7 @@ export const LABELS = new Map(Object.entries({
   'Creating a token': 'CreateToken',
   'Revoking access': 'RevokeToken',
   'Changing a webhook': 'CreateIncomingHook CreateOutgoingHook AdoptHook DeleteHook',
-  'Setting up a bot': 'CreateBot SetCommands',
+  'Setting up a bot': 'CreateBot SetCommands SetAppFeatures',
   'Changing a group': 'SetGroup DeleteGroup',
   'Changing an emoji': 'SetEmoji DeleteEmoji',
   'Changing the organization': 'SetOrganization',
