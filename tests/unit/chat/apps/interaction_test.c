@@ -61,9 +61,10 @@ static void test_an_interaction_cannot_be_forged(void **state)
     account_subject_key(bytes_of_text("root"), command.guard.subject);
     NO_EFFECT_OF(&f, command, COMMAND_REFUSED);
     DONE(&f, running("a"));
-    message_extras_encode(&(struct message_extras){.has_interaction = true,
-                                                   .interaction = {"ship", "", "", "", "a", 0}},
-                          &extras);
+    message_extras_encode(
+        &(struct message_extras){.has_interaction = true,
+                                 .interaction = {"ship", "", "", "", "a", 0, NULL, NULL}},
+        &extras);
     command = saying("ann", "/ship");
     command.extras = keep_encoded(&extras);
     NO_EFFECT_OF(&f, command, COMMAND_REFUSED);
