@@ -85,6 +85,23 @@ def test_the_cache_of_tls_sessions_does_not_keep_grpc_from_a_child(node, certifi
     assert len(node.payloads) == 8
 
 
+def test_a_fork_waits_until_the_core_of_grpc_has_shut_down(node):
+    run(node, ASYNC, """
+        process = raftogram._process.current()
+        for _ in range(40):
+            send()
+            process._core_patience = PATIENCE_S
+            process.before_fork()
+            for task in os.listdir("/proc/self/task"):
+                try:
+                    with open(f"/proc/self/task/{task}/comm") as name:
+                        assert name.read().startswith("python")
+                except OSError:
+                    pass
+            process.after_fork()
+    """)
+
+
 def test_a_child_makes_its_own_client_after_the_parent_has_closed_one(node):
     run(node, """
         with raftogram.Client(ADDRESS) as client:

@@ -8,6 +8,7 @@ import _thread
 import asyncio
 import atexit
 import concurrent.futures
+import contextlib
 import ctypes
 import gc
 import multiprocessing
@@ -17,6 +18,7 @@ import threading
 import time
 import weakref
 from collections.abc import Coroutine, Iterable
+from pathlib import Path
 from typing import Any, Protocol
 
 from raftogram._background import Background
@@ -24,8 +26,9 @@ from raftogram._background import Background
 # How long closing waits for the cluster if the program is being interrupted, or is ending.
 INTERRUPTED_CLOSE_S = 2.0
 _CALLS_PATIENCE_S = 2.0  # how long a fork waits for calls in flight
-_RELEASE_PATIENCE_S = 2.0  # and then for gRPC's thread
-_RELEASE_PATIENCE_MIN_S = 0.02  # if it has stayed before: the program itself may use grpc.aio
+_RELEASE_PATIENCE_S = 2.0  # and then for gRPC's polling thread
+_CORE_PATIENCE_S = 1.0  # and for the threads of its core
+_RELEASE_PATIENCE_MIN_S = 0.02  # if they have stayed before: the program itself may use gRPC
 
 
 class Member(Protocol):
@@ -48,6 +51,16 @@ def check_real_threads() -> None:
 
 def _is_grpc_polling() -> bool:
     return any(thread.name.endswith("(_poll_wrapper)") for thread in threading.enumerate())
+
+
+def _has_core_threads() -> bool:
+    """gRPC's core shuts down in the background, under locks that a child would inherit. Only Linux can tell."""
+    with contextlib.suppress(OSError):
+        for task in Path("/proc/self/task").iterdir():
+            with contextlib.suppress(OSError):  # It has just ended.
+                if (task / "comm").read_bytes().startswith((b"event_engine", b"lifeguard", b"grpc_")):
+                    return True
+    return False
 
 
 def _is_running_elsewhere(loop: asyncio.AbstractEventLoop | None) -> bool:
@@ -84,6 +97,7 @@ class Process:
         self._inherits_grpc = parent is not None and parent._holds_grpc()
         self._has_foreign_grpc = False
         self._release_patience = _RELEASE_PATIENCE_S
+        self._core_patience = _CORE_PATIENCE_S
         self._background: Background | None = None
         if parent is not None and (parent.has_used_grpc or parent._background):
             # Finalizers would close the parent's connections, or wait for its threads. Even the exit must not run them.
@@ -154,6 +168,10 @@ class Process:
         self._release_patience = _RELEASE_PATIENCE_MIN_S if _is_grpc_polling() else _RELEASE_PATIENCE_S
         # The thread that has dropped the last call may still be shutting gRPC down.
         _run_all([(loop, asyncio.sleep(0)) for loop in set(loops)], _RELEASE_PATIENCE_S)
+        deadline = time.monotonic() + self._core_patience
+        while not _is_grpc_polling() and _has_core_threads() and time.monotonic() < deadline:
+            time.sleep(0.001)
+        self._core_patience = _CORE_PATIENCE_S if time.monotonic() < deadline else _RELEASE_PATIENCE_MIN_S
 
 
 _current = Process(None)
