@@ -9,18 +9,21 @@
 #include <sys/param.h>
 
 #define DEADLINE_MARGIN_NS (2 * READER_TICK_NS)
+#define BUCKET_COUNT 1021
 
 struct waits {
     struct dispatch *dispatch;
     struct hub_listener listener;
     atomic_size_t count;  /* changed under the lock */
     pthread_mutex_t lock; /* guards the rest; taken before the hub's */
-    struct list all;      /* the oldest first */
-    uint64_t due_ns;      /* no parked one is due before */
+    struct list all;
+    struct list by_owner[BUCKET_COUNT]; /* the oldest first */
+    uint64_t due_ns;                    /* no parked one is due before */
 };
 
 struct wait {
     struct list link;
+    struct list owner_link;
     struct hub_subscription subscription;
     struct work *work;
     uint32_t owner;
@@ -46,6 +49,9 @@ int waits_create(struct dispatch *dispatch, struct waits **out)
     waits->listener.is_internal = true;
     pthread_mutex_init(&waits->lock, NULL);
     list_init(&waits->all);
+    for (size_t i = 0; i < BUCKET_COUNT; i++) {
+        list_init(&waits->by_owner[i]);
+    }
     *out = waits;
     return 0;
 }
@@ -115,6 +121,7 @@ static void destroy_wait(void *kept)
     pthread_mutex_lock(&waits->lock);
     hub_remove(&wait->subscription);
     list_remove(&wait->link);
+    list_remove(&wait->owner_link);
     waits->count--;
     pthread_mutex_unlock(&waits->lock);
     free(wait);
@@ -125,8 +132,8 @@ static bool admit(struct waits *waits, uint32_t owner)
 {
     struct wait *oldest = NULL;
     size_t count = 0;
-    LIST_FOR_EACH (link, &waits->all) {
-        struct wait *wait = LIST_ENTRY(link, struct wait, link);
+    LIST_FOR_EACH (link, &waits->by_owner[owner % BUCKET_COUNT]) {
+        struct wait *wait = LIST_ENTRY(link, struct wait, owner_link);
         if (wait->owner == owner && !wait->is_evicted && count++ == 0) {
             oldest = wait;
         }
@@ -156,6 +163,7 @@ static bool add_wait(struct work *work, uint64_t topic, uint64_t until_ns)
         admit(waits, wait->owner) && hub_add(&waits->listener, &wait->subscription, topic, 0) == 0;
     if (is_added) {
         list_push_back(&waits->all, &wait->link);
+        list_push_back(&waits->by_owner[wait->owner % BUCKET_COUNT], &wait->owner_link);
         waits->count++;
     }
     pthread_mutex_unlock(&waits->lock);
