@@ -3,40 +3,69 @@
 # files, so they never change under their URLs. Sets HASH to the SHA-256 of the inline script of
 # index.html, in hexadecimal. docs/design/web.md has the rules that the sources follow for this.
 
-# A style sheet, data or a worker that a script names. The second group is its name.
-set(NAMED_ASSET "'[.][.]?/([a-z_]+/)*([a-z_]+[.](css|json)|[a-z_]+_worker[.]js)'")
+# What a script may name. The second group of an asset is its file name.
+set(NAMED_ASSET "'[.][.]?/([a-z_]+/)*([a-z_]+[.]json|[a-z_]+_worker[.]js)'")
+set(NAMED_SHEET "'[.][.]?/[a-z_/]+[.]css'")
+set(NAMED_PART "import[(]'[.][a-z_./]+'")
 
 function(esbuild folder)
   execute_process(COMMAND ${ESBUILD} --charset=utf8 --log-level=warning ${ARGN}
                   WORKING_DIRECTORY ${folder} COMMAND_ERROR_IS_FATAL ANY)
 endfunction()
 
+# Appends the paths that the matches of `pattern` quote in a script of `folder`.
+function(collect list_name pattern text folder)
+  string(REGEX MATCHALL "${pattern}" matches "${text}")
+  string(REGEX MATCHALL "'[^']+'" names "${matches}")
+  foreach(name IN LISTS names)
+    string(REPLACE "'" "" path ${name})
+    get_filename_component(path ${folder}/${path} ABSOLUTE)
+    list(APPEND ${list_name} ${path})
+  endforeach()
+  list(REMOVE_DUPLICATES ${list_name})
+  set(${list_name} ${${list_name}} PARENT_SCOPE)
+endfunction()
+
+# Joins the style sheets that load on demand, with those that others refine first.
+function(join_sheets path)
+  set(sheets ${stage}/lib/dialogs.css ${stage}/search/search_panel.css ${ARGN})
+  list(REMOVE_DUPLICATES sheets)
+  foreach(sheet IN LISTS sheets)
+    file(READ ${sheet} text)
+    file(APPEND ${path} "${text}")
+  endforeach()
+endfunction()
+
 # Makes the scripts in `stage` name their assets in the flat output folder. Sets `assets` to those
-# files, and `parts` to the modules that load on demand.
+# files, and `parts` to the modules that load on demand. The user's first action loads them all, so
+# those that only an action needs become one: a request costs more than most of them.
 function(flatten stage)
+  set(parts ${stage}/lib/parts.js)
+  set(assets ${stage}/lib/parts.css)
   file(GLOB_RECURSE scripts RELATIVE ${stage} ${stage}/*.js)
   list(FILTER scripts EXCLUDE REGEX "^(vendor/|service_worker[.]js)")
   foreach(script IN LISTS scripts)
     get_filename_component(folder ${stage}/${script} DIRECTORY)
     file(READ ${stage}/${script} text)
-    string(REGEX MATCHALL "${NAMED_ASSET}" names "${text}")
+    string(REGEX REPLACE "onDemand[(]([^\n]*isOptional)" "onDemand (\\1" text "${text}") # these stay apart
+    set(action "onDemand[(][(][)] => import[(]'[a-z_./]*/([a-z_]+)[.]js'[)]")
+    collect(joined "${action}" "${text}" ${folder})
+    file(RELATIVE_PATH path ${folder} ${stage}/lib/parts.js)
+    string(REGEX REPLACE "${action}" "onDemand(() => import('./${path}').then((all) => all.\\1)" text "${text}")
     string(REGEX REPLACE "/[*][*][^\n]*[*]/|\n *[*] [^\n]*" "" code "${text}") # types are not loaded
-    string(REGEX MATCHALL "import[(]'[.][a-z_./]+'" imports "${code}")
-    string(REGEX MATCHALL "'[^']+'" imports "${imports}")
-    foreach(name IN LISTS names imports)
-      string(REPLACE "'" "" path ${name})
-      get_filename_component(path ${folder}/${path} ABSOLUTE)
-      if(name IN_LIST imports)
-        list(APPEND parts ${path})
-      else()
-        list(APPEND assets ${path})
-      endif()
-    endforeach()
+    collect(parts "${NAMED_PART}" "${code}" ${folder})
+    collect(assets "${NAMED_ASSET}" "${text}" ${folder})
+    collect(sheets "${NAMED_SHEET}" "${text}" ${folder})
     string(REGEX REPLACE "${NAMED_ASSET}" "'./\\2'" text "${text}")
+    string(REGEX REPLACE "${NAMED_SHEET}" "'./parts.css'" text "${text}")
     file(WRITE ${stage}/${script} "${text}")
   endforeach()
-  list(REMOVE_DUPLICATES assets)
-  list(REMOVE_DUPLICATES parts)
+  foreach(part IN LISTS joined)
+    get_filename_component(name ${part} NAME_WE)
+    file(RELATIVE_PATH path ${stage} ${part})
+    file(APPEND ${stage}/lib/parts.js "export * as ${name} from '../${path}';\n")
+  endforeach()
+  join_sheets(${stage}/lib/parts.css ${sheets})
   set(assets ${assets} PARENT_SCOPE)
   set(parts ${parts} PARENT_SCOPE)
 endfunction()

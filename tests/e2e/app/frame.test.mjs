@@ -223,7 +223,7 @@ test('on a phone the targets have 44 px, and the message box stays above a keybo
 test('the list of channels on a phone says that a dialog could not be loaded', async (t) => {
   const phone = await team.open(browser, root, '', { viewport: { width: 375, height: 667 }, ...WITHOUT_WORKER });
   t.after(() => phone.context().close());
-  await phone.route('**/channel_dialog.js', (route) => route.fulfill({ status: 404 }));
+  await phone.route('**/parts.js', (route) => route.fulfill({ status: 404 }));
   await phone.reload();
   await phone.click('#new-channel-button');
   await phone.locator('#load-error').waitFor();

@@ -28,6 +28,9 @@ const UNUSED = [
   'WebUIReloadButton',
 ];
 
+// A test's page closes before optimized code pays off.
+const SHORT_LIVED = '--js-flags=--no-opt --no-maglev --single-threaded-gc';
+
 // The web UI marks nothing as read after a minute without input, which a busy machine may take between two steps. A test
 // of that rule sets `window.isDeskEmpty`.
 function stayAtDesk() {
@@ -40,7 +43,7 @@ function leaveNotificationsUndecided() {
 }
 
 // Chromium's engine without the browser's own UI and services, which take a fifth of a test's CPU time.
-export const launch = (...more) => start('/usr/bin/chromium-headless-shell', [stayAtDesk, leaveNotificationsUndecided], more);
+export const launch = (...more) => start('/usr/bin/chromium-headless-shell', [stayAtDesk, leaveNotificationsUndecided], [SHORT_LIVED, ...more]);
 
 // For measurements, pictures, and what the headless shell lacks: real notifications, tab icons, installation.
 export const launchFull = (...more) => start('/usr/bin/chromium', [stayAtDesk], more);
@@ -69,7 +72,7 @@ export const WITHOUT_WORKER = { serviceWorkers: 'block' };
 
 // A person at a node's page: a context of its own, so its own storage, or a tab more of `context`.
 // What the browser complains about (an exception, a policy, a missing file) is kept in `complaints`.
-export async function visit(browser, url, { name, context: given, ...options } = {}) {
+export async function visit(browser, url, { name, session, context: given, ...options } = {}) {
   const context = given ?? await browser.newContext({ viewport: { width: 1280, height: 800 }, ...options });
   if (name) {
     await context.addInitScript((value) => {
@@ -84,7 +87,12 @@ export async function visit(browser, url, { name, context: given, ...options } =
   page.complaints = [];
   page.on('pageerror', (error) => page.complaints.push(String(error)));
   page.on('console', (message) => { if (message.type() === 'error') page.complaints.push(message.text()); });
+  // For the first document only. Playwright's storageState would start another renderer.
+  const login = session && !given && await page.addInitScript((value) => {
+    if (window.location.origin !== 'null') localStorage.setItem('raftogram.session', value);
+  }, JSON.stringify(session));
   await page.goto(url);
+  if (login) await login.dispose();
   return page;
 }
 

@@ -37,8 +37,7 @@ export class Team {
   // Opens the web UI with the session of a client from register(). `options` are those of a browser context.
   open(browser, client, address = '', { url = this.url, ...options } = {}) {
     const { token, expiresUnixMs, user: { userId } } = client.session;
-    const localStorage = [{ name: 'raftogram.session', value: JSON.stringify({ token, expiresUnixMs, userId }) }];
-    return visit(browser, url + address, { storageState: { origins: [{ origin: new URL(url).origin, localStorage }] }, ...options });
+    return visit(browser, url + address, { session: { token, expiresUnixMs, userId }, ...options });
   }
 
   // Resolves to the subject of a token, or to the reason why a node rejects it.

@@ -198,7 +198,7 @@ test('keys pressed while the emoji picker loads are its own, and its emoji are b
   await waitForText(page, 'message 2');
   let release;
   const released = new Promise((done) => { release = done; });
-  await page.route('**/emoji_dialog.js', (route) => released.then(() => route.continue()));
+  await page.route('**/parts.js', (route) => released.then(() => route.continue()));
   await message(page, 1).press('+');
   await page.keyboard.press('ArrowRight');
   await page.keyboard.press('Enter');

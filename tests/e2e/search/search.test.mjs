@@ -165,7 +165,7 @@ test('keys that are typed while the box loads reach the search, not the message 
   t.after(() => slow.context().close());
   let release;
   const held = new Promise((done) => { release = done; });
-  await slow.route('**/switcher.css', (route) => held.then(() => route.continue()));
+  await slow.route('**/parts.css', (route) => held.then(() => route.continue()));
   await slow.reload();
   const box = slow.getByLabel('Message', { exact: true });
   await box.press('Control+Shift+F');
