@@ -185,7 +185,8 @@ function reference(state) {
 /** @type {Rule} */
 function emoji(state) {
   const code = state.src[state.pos] === ':' ? shortCodeAt(state.src, state.pos) : null;
-  return code !== null && takeToken(state, 'emoji', code.length + 2, { content: code });
+  const endsItalics = /^[^_].*_$/.test(code ?? '') && state.delimiters.findLast(({ marker }) => marker === 0x5f)?.open;
+  return code !== null && !endsItalics && takeToken(state, 'emoji', code.length + 2, { content: code });
 }
 
 /**

@@ -156,10 +156,10 @@ test("the longest name shows in a text and a thread's subject, a port is none, a
 
 test('a word between colons keeps its italics unless there is such an emoji', async () => {
   await Promise.all([add('_real_', blackPng(8, 8)), scene.channel('italics')]);
-  await scene.root.send({ channelId: 'italics', text: ':_word_: :_real_: :__init__:' });
+  await scene.root.send({ channelId: 'italics', text: ':_word_: :_real_: :__init__: _see :this_:' });
   const page = await scene.open(scene.ann, '#italics');
   await image(page, '#messages', '_real_').waitFor();
-  assert.deepEqual(await page.locator('#messages em').allTextContents(), ['word']);
+  assert.deepEqual(await page.locator('#messages em').allTextContents(), ['word', 'see :this']);
   await scene.root.call('DeleteEmoji', { name: '_real_' }, RETRY);
   await returnTo(page);
   await see(page, '#messages .text', ':word: :real: :__init__:');
