@@ -877,7 +877,10 @@ export class Timeline extends EventTarget {
   // A message is read once it was on the screen of an attended tab.
   #markRead() {
     const { scrollTop, clientHeight } = this.#region;
-    const next = this.#items[this.#isAtBottom ? this.#items.length : this.#indexAt(scrollTop + clientHeight)];
+    const last = this.#items.at(-1);
+    // An answer that still grows is not read yet, so whoever leaves is notified of its end.
+    const growing = last?.message.isStreaming && last.element.querySelector('.stream') && last;
+    const next = this.#items[this.#isAtBottom ? this.#items.length : this.#indexAt(scrollTop + clientHeight)] ?? growing;
     const isBelowThread = threadCovers() && threadInAddress() > 0; // also before its panel has loaded
     const { isHeld, unread, below } = this.#reading.look({
       rows: this.#items,

@@ -69,6 +69,17 @@ test('a question opens its thread, where the answer grows through a reload and a
   await checkScreen(page, 'streams-chats', '#conversation');
 });
 
+test('an answer at the end of a channel is read only once it has ended', async () => {
+  await scene.channel('asked');
+  await scene.bob.send({ channelId: 'asked', text: '?' });
+  const { sequence } = await start('Well', { channelId: 'asked' });
+  const mark = async () => Number((await scene.ann.call('MarkRead', { channelId: 'asked', sequence: 0 })).sequence);
+  await scene.open(scene.ann, '#asked');
+  assert.equal(await until('a mark', mark), sequence - 1);
+  await app.call('StopStream', { channelId: 'asked', sequence });
+  await until('the next mark', async () => await mark() >= sequence);
+});
+
 test('the tab notifies once of each answer, with its final text', async () => {
   const page = await scene.open(scene.ann, '#general');
   await page.addInitScript(() => {
