@@ -78,8 +78,7 @@ describe('extreme requests', () => {
       for (let round = 0; round < ROUNDS; round += 1) {
         const socket = await WsClient.open(node.http);
         for (const method of methods) {
-          await cluster.client(node).createChannel({ channelId: 'c' });
-          await cluster.client(node).send({ channelId: 'c' });
+          await Promise.all(['CreateChannel', 'SendMessage'].map((name) => socket.call(name, { channelId: 'c' })));
           const request = requestOf(method.requestType.type);
           const code = await call(method, request, socket);
           assert.ok(!FAULTS.includes(code), `${code}: ${method.path} ${JSON.stringify(request).slice(0, 500)}`);
