@@ -657,15 +657,16 @@ export interface Methods {
     isHere?: boolean; groupIds?: ReadonlyArray<string> }; inThread?: boolean; alsoInChannel?: boolean;
     buttons?: ReadonlyArray<{ actionId?: string; label?: string; value?: string;
     style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; layout?: string; isStreaming?: boolean;
-    aboutThreadSequence?: string | number; text?: string }, { sequence: string; deduplicated: boolean }];
+    aboutThreadSequence?: string | number; replacedSequence?: string | number; text?: string }, { sequence: string;
+    deduplicated: boolean }];
   SendMessages: [{ messages?: ReadonlyArray<{ channelId?: string; authorId?: string; payload?: string;
     clientMessageId?: string; kind?: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
     targetSequence?: string | number; fileIds?: ReadonlyArray<string>; mentioned?: { userIds?: ReadonlyArray<string>;
     isEveryone?: boolean; isHere?: boolean; groupIds?: ReadonlyArray<string> }; inThread?: boolean;
     alsoInChannel?: boolean; buttons?: ReadonlyArray<{ actionId?: string; label?: string; value?: string;
     style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; layout?: string; isStreaming?: boolean;
-    aboutThreadSequence?: string | number; text?: string }> }, { results: Array<{ sequence: string;
-    deduplicated: boolean }> }];
+    aboutThreadSequence?: string | number; replacedSequence?: string | number; text?: string }> },
+    { results: Array<{ sequence: string; deduplicated: boolean }> }];
   ReadHistory: [{ channelId?: string; afterSequence?: string | number; limit?: number; beforeSequence?: string | number;
     fromTimeUnixMs?: string | number; skipThreads?: boolean; encoding?: string }, { messages: Array<StoredMessage>;
     hasMore: boolean; scannedSequence?: string }];
@@ -741,7 +742,7 @@ export interface Methods {
     hasFile?: boolean; /** @deprecated */ encoding?: string }, { hits: Array<SearchHit>; nextPageToken: string;
     isPartial: boolean; matchedForms?: string }];
   SetCommands: [{ botId?: string; commands?: ReadonlyArray<{ name?: string; hint?: string; description?: string;
-    botId?: string }> }, Empty];
+    botId?: string }>; validateOnly?: boolean }, Empty];
   ListCommands: [{ withApps?: boolean }, { commands: Array<{ name: string; hint: string; description: string;
     botId: string }>; apps?: { botIds: Array<string> } }];
   RunCommand: [{ channelId?: string; name?: string; text?: string; clientMessageId?: string;
@@ -755,22 +756,24 @@ export interface Methods {
     isHere?: boolean; groupIds?: ReadonlyArray<string> }; inThread?: boolean; alsoInChannel?: boolean;
     buttons?: ReadonlyArray<{ actionId?: string; label?: string; value?: string;
     style?: 'PLAIN' | 'PRIMARY' | 'DANGER' }>; aboutChannelId?: string; layout?: string; isStreaming?: boolean;
-    aboutThreadSequence?: string | number; text?: string }; sendUnixMs?: string | number; isReminder?: boolean;
-    replacesScheduledId?: string }, { scheduled: { scheduledId: string; message: { channelId: string; authorId: string;
-    payload: string; clientMessageId: string; kind: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
+    aboutThreadSequence?: string | number; replacedSequence?: string | number; text?: string };
+    sendUnixMs?: string | number; isReminder?: boolean; replacesScheduledId?: string },
+    { scheduled: { scheduledId: string; message: { channelId: string; authorId: string; payload: string;
+    clientMessageId: string; kind: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
     targetSequence: string; fileIds: Array<string>; mentioned: { userIds: Array<string>; isEveryone: boolean;
     isHere: boolean; groupIds: Array<string> }; inThread: boolean; alsoInChannel: boolean;
     buttons: Array<{ actionId: string; label: string; value: string; style: 'PLAIN' | 'PRIMARY' | 'DANGER' }>;
-    aboutChannelId: string; layout: string; isStreaming: boolean; aboutThreadSequence: string; text?: string };
-    sendUnixMs: string; isReminder: boolean; failure: string } }];
+    aboutChannelId: string; layout: string; isStreaming: boolean; aboutThreadSequence: string; replacedSequence: string;
+    text?: string }; sendUnixMs: string; isReminder: boolean; failure: string } }];
   ListScheduled: [{ afterScheduledId?: string; limit?: number; withFiles?: boolean },
     { scheduled: Array<{ scheduledId: string; message: { channelId: string; authorId: string; payload: string;
     clientMessageId: string; kind: 'MESSAGE' | 'EDIT' | 'DELETE' | 'REACTION' | 'JOINED' | 'LEFT';
     targetSequence: string; fileIds: Array<string>; mentioned: { userIds: Array<string>; isEveryone: boolean;
     isHere: boolean; groupIds: Array<string> }; inThread: boolean; alsoInChannel: boolean;
     buttons: Array<{ actionId: string; label: string; value: string; style: 'PLAIN' | 'PRIMARY' | 'DANGER' }>;
-    aboutChannelId: string; layout: string; isStreaming: boolean; aboutThreadSequence: string; text?: string };
-    sendUnixMs: string; isReminder: boolean; failure: string }>; hasMore: boolean; files: Array<StoredFile> }];
+    aboutChannelId: string; layout: string; isStreaming: boolean; aboutThreadSequence: string; replacedSequence: string;
+    text?: string }; sendUnixMs: string; isReminder: boolean; failure: string }>; hasMore: boolean;
+    files: Array<StoredFile> }];
   CancelScheduled: [{ scheduledId?: string }, Empty];
   SetEmoji: [{ name?: string; image?: string; aliasOf?: string }, { emoji: { name: string; url: string; aliasOf: string;
     creatorId: string } }];

@@ -104,6 +104,7 @@ int app_manifest_check(const struct app_manifest *manifest, struct cluster *clus
     Raftogram__V1__SetCommandsRequest commands = *manifest->commands;
     Raftogram__V1__SetAppFeaturesRequest features = *manifest->features;
     commands.bot_id = features.bot_id = nobody;
+    commands.validate_only = true; /* an older node ignores it */
     const int code = manifest->is_new ? submit(manifest, cluster, &commands.base, true) : 0;
     return code == 0 && sets_features(manifest) ? submit(manifest, cluster, &features.base, true)
                                                 : code;

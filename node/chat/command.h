@@ -206,12 +206,13 @@ struct command {
     struct command_guard guard;
 
     /* Options; 0: absent. */
-    uint8_t message_kind;     /* SEND_MESSAGE: of struct message */
-    uint64_t target_sequence; /* SEND_MESSAGE: of struct message */
-    bool is_id_of_author;     /* SEND_MESSAGE: the client_message_id counts for this author only */
-    bool is_moderator;        /* SEND_MESSAGE: may edit and delete the messages of others */
-    uint64_t sequence;        /* PURGE_CHANNEL: the last one to go; MARK_READ: the last one read */
-    struct bytes file_ids;    /* FILE_ID_BYTES each; of a decoded SEND_MESSAGES: its last ones */
+    uint8_t message_kind;       /* SEND_MESSAGE: of struct message */
+    uint64_t target_sequence;   /* SEND_MESSAGE: of struct message */
+    uint64_t replaced_sequence; /* SEND_MESSAGE: the version that an edit expects */
+    bool is_id_of_author;  /* SEND_MESSAGE: the client_message_id counts for this author only */
+    bool is_moderator;     /* SEND_MESSAGE: may edit and delete the messages of others */
+    uint64_t sequence;     /* PURGE_CHANNEL: the last one to go; MARK_READ: the last one read */
+    struct bytes file_ids; /* FILE_ID_BYTES each; of a decoded SEND_MESSAGES: its last ones */
     /* CREATE_CHANNEL: a deleted channel starts at the command's time, not at its last message's */
     bool resets_time;
     uint8_t reach;  /* enum command_reach; of a decoded SEND_MESSAGES: that of all its messages */
@@ -275,6 +276,7 @@ enum command_fault {
     COMMAND_FAULT_PREFERENCE, /* its value */
     COMMAND_FAULT_THREAD,
     COMMAND_FAULT_EXTRAS,
+    COMMAND_FAULT_REPLACED,
 };
 enum command_fault command_check(const struct command *command, uint32_t payload_bytes_max);
 
@@ -474,8 +476,10 @@ enum command_outcome {
     COMMAND_NOT_AN_ASSISTANT,
     /* CHANNEL_NAME only. */
     COMMAND_TOO_MANY_CHANNEL_NAMES,
+    /* An edit with a replaced_sequence. */
+    COMMAND_MESSAGE_CHANGED,
 };
-#define COMMAND_OUTCOME_LAST COMMAND_TOO_MANY_CHANNEL_NAMES
+#define COMMAND_OUTCOME_LAST COMMAND_MESSAGE_CHANGED
 
 /* A channel after an UPDATE_CHANNEL or a PURGE_CHANNEL. */
 struct command_channel {

@@ -83,6 +83,8 @@ const struct command_option command_options[] = {
     OPTION(52, "is_by_admin", is_by_admin, 1, 12,
            .kinds = KIND(CREATE_CHANNEL) | KIND(UPDATE_CHANNEL) | KIND(CREATE_PRIVATE) |
                     KIND(ADD_MEMBERS) | KIND(REMOVE_MEMBER) | KIND(CHANGE_JOINS)),
+    OPTION(53, "replaced_sequence", replaced_sequence, UINT64_MAX, 12, .kinds = KIND(SEND_MESSAGE),
+           .raises_batch = true),
 };
 
 static inline uint64_t get(const struct command *command, const struct command_option *option)
@@ -117,7 +119,7 @@ size_t command_options_put(const struct command *command, uint8_t out[COMMAND_OP
 {
     size_t size = 0;
     /* Every message passes here. Unrolled, the loop is one test of a member for each row. */
-#pragma GCC unroll 32
+#pragma GCC unroll 64
     for (size_t i = 0; i < COMMAND_OPTIONS_MAX; i++) {
         const struct command_option *option = &command_options[i];
         uint64_t value = get(command, option);

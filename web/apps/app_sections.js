@@ -56,7 +56,7 @@ async function tryOut(client, { commands, features }) {
   /** @param {any} error */
   const pass = (error) => { if (error.reason !== 'USER_NOT_FOUND') throw error; };
   await Promise.all([
-    commands && client.call('SetCommands', { botId, commands }, CALL_OPTIONS).catch(pass),
+    commands && client.call('SetCommands', { botId, commands, validateOnly: true }, CALL_OPTIONS).catch(pass),
     features && client.call('SetAppFeatures', { botId, features }, CALL_OPTIONS).catch(pass),
   ]);
 }

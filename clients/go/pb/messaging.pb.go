@@ -468,8 +468,10 @@ type SendMessageRequest struct {
 	Layout              string `protobuf:"bytes,13,opt,name=layout,proto3" json:"layout,omitempty"`
 	IsStreaming         bool   `protobuf:"varint,14,opt,name=is_streaming,json=isStreaming,proto3" json:"is_streaming,omitempty"`                           // of a bot's MESSAGE: AppendStream adds to its text, until StopStream
 	AboutThreadSequence uint64 `protobuf:"varint,15,opt,name=about_thread_sequence,json=aboutThreadSequence,proto3" json:"about_thread_sequence,omitempty"` // with about_channel_id: the root of the thread in which clients show it
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// Of an EDIT, if not 0: it is stored only if this is the target's latest edit, or the target itself if it has none.
+	ReplacedSequence uint64 `protobuf:"varint,16,opt,name=replaced_sequence,json=replacedSequence,proto3" json:"replaced_sequence,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *SendMessageRequest) Reset() {
@@ -603,6 +605,13 @@ func (x *SendMessageRequest) GetIsStreaming() bool {
 func (x *SendMessageRequest) GetAboutThreadSequence() uint64 {
 	if x != nil {
 		return x.AboutThreadSequence
+	}
+	return 0
+}
+
+func (x *SendMessageRequest) GetReplacedSequence() uint64 {
+	if x != nil {
+		return x.ReplacedSequence
 	}
 	return 0
 }
@@ -2010,8 +2019,9 @@ func (x *Command) GetBotId() string {
 
 type SetCommandsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	BotId         string                 `protobuf:"bytes,1,opt,name=bot_id,json=botId,proto3" json:"bot_id,omitempty"` // empty: the caller
-	Commands      []*Command             `protobuf:"bytes,2,rep,name=commands,proto3" json:"commands,omitempty"`        // at most 50
+	BotId         string                 `protobuf:"bytes,1,opt,name=bot_id,json=botId,proto3" json:"bot_id,omitempty"`                       // empty: the caller
+	Commands      []*Command             `protobuf:"bytes,2,rep,name=commands,proto3" json:"commands,omitempty"`                              // at most 50
+	ValidateOnly  bool                   `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"` // ignores bot_id, and only checks that a new app could have them; needs `users`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2058,6 +2068,13 @@ func (x *SetCommandsRequest) GetCommands() []*Command {
 		return x.Commands
 	}
 	return nil
+}
+
+func (x *SetCommandsRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
 }
 
 type SetCommandsResponse struct {
@@ -9104,7 +9121,7 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
-	"\acreated\x18\x03 \x01(\bR\acreated\"\xce\x04\n" +
+	"\acreated\x18\x03 \x01(\bR\acreated\"\xfb\x04\n" +
 	"\x12SendMessageRequest\x12\x1d\n" +
 	"\n" +
 	"channel_id\x18\x01 \x01(\tR\tchannelId\x12\x1b\n" +
@@ -9122,7 +9139,8 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x10about_channel_id\x18\f \x01(\tR\x0eaboutChannelId\x12\x16\n" +
 	"\x06layout\x18\r \x01(\tR\x06layout\x12!\n" +
 	"\fis_streaming\x18\x0e \x01(\bR\visStreaming\x122\n" +
-	"\x15about_thread_sequence\x18\x0f \x01(\x04R\x13aboutThreadSequence\"}\n" +
+	"\x15about_thread_sequence\x18\x0f \x01(\x04R\x13aboutThreadSequence\x12+\n" +
+	"\x11replaced_sequence\x18\x10 \x01(\x04R\x10replacedSequence\"}\n" +
 	"\tMentioned\x12\x19\n" +
 	"\buser_ids\x18\x01 \x03(\tR\auserIds\x12\x1f\n" +
 	"\vis_everyone\x18\x02 \x01(\bR\n" +
@@ -9233,10 +9251,11 @@ const file_raftogram_v1_messaging_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04hint\x18\x02 \x01(\tR\x04hint\x12 \n" +
 	"\vdescription\x18\x03 \x01(\tR\vdescription\x12\x15\n" +
-	"\x06bot_id\x18\x04 \x01(\tR\x05botId\"^\n" +
+	"\x06bot_id\x18\x04 \x01(\tR\x05botId\"\x83\x01\n" +
 	"\x12SetCommandsRequest\x12\x15\n" +
 	"\x06bot_id\x18\x01 \x01(\tR\x05botId\x121\n" +
-	"\bcommands\x18\x02 \x03(\v2\x15.raftogram.v1.CommandR\bcommands\"\x15\n" +
+	"\bcommands\x18\x02 \x03(\v2\x15.raftogram.v1.CommandR\bcommands\x12#\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\x15\n" +
 	"\x13SetCommandsResponse\"2\n" +
 	"\x13ListCommandsRequest\x12\x1b\n" +
 	"\twith_apps\x18\x01 \x01(\bR\bwithApps\"\"\n" +

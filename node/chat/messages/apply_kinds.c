@@ -126,13 +126,32 @@ static int remove_from_list(struct chat *chat, const struct record_key *key, uin
     return rc;
 }
 
+static int check_replaced(struct chat *chat, const struct record_key *edits,
+                          const struct command *edit, enum command_outcome *outcome)
+{
+    struct buf list = {0};
+    const int rc = get_record(chat, edits, &list);
+    const uint64_t latest = list.size >= sizeof(uint64_t)
+                                ? load_u64(list.data + list.size - sizeof(uint64_t))
+                                : edit->target_sequence;
+    if (rc == 0 && latest != edit->replaced_sequence) {
+        *outcome = COMMAND_MESSAGE_CHANGED;
+    }
+    buf_finish(&list);
+    return rc;
+}
+
 static int prepare_edit(struct chat *chat, const struct overlay_channel *channel,
-                        uint64_t target_sequence, enum command_outcome *outcome)
+                        const struct command *edit, enum command_outcome *outcome)
 {
     const struct record_key key =
-        RECORD_KEY(edit_list_record, apply_life_of(channel), target_sequence);
+        RECORD_KEY(edit_list_record, apply_life_of(channel), edit->target_sequence);
+    int rc = edit->replaced_sequence != 0 ? check_replaced(chat, &key, edit, outcome) : 0;
+    if (rc != 0 || *outcome != COMMAND_OK) {
+        return rc;
+    }
     bool is_full;
-    int rc = append_to_list(chat, &key, channel, COMMAND_EDITS_MAX, &is_full);
+    rc = append_to_list(chat, &key, channel, COMMAND_EDITS_MAX, &is_full);
     if (rc == 0 && is_full) {
         *outcome = COMMAND_TOO_MANY_EDITS;
     }
@@ -336,7 +355,7 @@ int apply_prepare_kind(struct chat *chat, struct overlay_channel *channel,
     }
     *outcome = check_target(command, target);
     if (*outcome == COMMAND_OK && command->message_kind == MESSAGE_EDIT) {
-        rc = prepare_edit(chat, channel, target->sequence, outcome);
+        rc = prepare_edit(chat, channel, command, outcome);
     } else if (*outcome == COMMAND_OK && command->message_kind == MESSAGE_DELETE) {
         rc = prepare_delete(chat, channel, target);
         rc = rc == 0 ? slack_note_deletion(chat, channel, command, target) : rc;

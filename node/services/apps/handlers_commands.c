@@ -1,5 +1,7 @@
 /* SetCommands and ListCommands. */
 #include "base/errors.h"
+#include "base/hex.h"
+#include "base/random.h"
 #include "base/unconst.h"
 #include "chat/apps/app.h"
 #include "chat/apps/reserved.h"
@@ -92,6 +94,18 @@ static bool prepare_change(struct work *work, const struct app_change *change)
     return is_prepared;
 }
 
+#define UNUSED_ID_BYTES 16
+
+/* With it, a command passes through every check of a write, and apply then refuses it. */
+static struct bytes unused_id(char text[2 * UNUSED_ID_BYTES + 1])
+{
+    uint8_t unique[UNUSED_ID_BYTES];
+    random_bytes(unique, sizeof(unique));
+    (void)hex_write(unique, sizeof(unique), text);
+    text[0] = 'x'; /* an id begins with a letter */
+    return bytes_of_text(text);
+}
+
 static bool set_prepare(struct work *work)
 {
     const Raftogram__V1__SetCommandsRequest *request = (const void *)work->call->request;
@@ -100,8 +114,10 @@ static bool set_prepare(struct work *work)
     }
     const struct dispatch_caller *caller = &work->call->caller;
     const struct bytes subject = bytes_of_text(caller->principal->subject);
-    const struct bytes bot_id =
-        request->bot_id[0] != '\0' ? bytes_of_text(request->bot_id) : subject;
+    char nobody[2 * UNUSED_ID_BYTES + 1] = "";
+    const struct bytes bot_id = request->validate_only       ? unused_id(nobody)
+                                : request->bot_id[0] != '\0' ? bytes_of_text(request->bot_id)
+                                                             : subject;
     if (!account_is_id(bot_id)) {
         return work_refuse_field(work, "INVALID_FIELD", "bot_id must be the id of a bot");
     }
@@ -149,8 +165,11 @@ static void end_trial(struct reader_job *job, struct reader *reader)
     }
     if (at < request->n_commands) {
         refuse_taken(work, request->commands[at]->name, buf_text(&holder));
+    } else if (is_full(chat)) {
+        (void)work_refuse(work, COMMAND_TOO_MANY_APPS);
     } else {
-        (void)work_refuse(work, is_full(chat) ? COMMAND_TOO_MANY_APPS : COMMAND_USER_NOT_FOUND);
+        Raftogram__V1__SetCommandsResponse response = RAFTOGRAM__V1__SET_COMMANDS_RESPONSE__INIT;
+        dispatch_finish_work(work, &response.base);
     }
     buf_finish(&holder);
 }
@@ -159,8 +178,7 @@ static bool is_trial(const struct work *work)
 {
     const Raftogram__V1__SetCommandsRequest *request = (const void *)work->call->request;
     return work->request.outcome == NODE_OK &&
-           work->request.result.outcome == COMMAND_USER_NOT_FOUND &&
-           bytes_has_prefix(bytes_of_text(request->bot_id), bytes_of_text("trial-"));
+           work->request.result.outcome == COMMAND_USER_NOT_FOUND && request->validate_only;
 }
 
 static void set_applied(struct work *work)

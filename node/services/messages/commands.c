@@ -52,6 +52,8 @@ const struct refusal_row messages_refusals[] = {
      "only its author, or somebody with the right moderate, may change it"},
     {COMMAND_TOO_MANY_EDITS, DISPATCH_FAILED_PRECONDITION, "TOO_MANY_EDITS",
      "a message has at most 1000 edits"},
+    {COMMAND_MESSAGE_CHANGED, DISPATCH_FAILED_PRECONDITION, "MESSAGE_CHANGED",
+     "replaced_sequence is not the message's latest version: read it again"},
     {COMMAND_TOO_MANY_REACTIONS, DISPATCH_FAILED_PRECONDITION, "TOO_MANY_REACTIONS",
      "a message has at most 4000 reactions; once it has 2000, each caller may add 20 more"},
     {0},

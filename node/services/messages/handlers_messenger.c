@@ -51,6 +51,7 @@ static struct command command_of_message(const struct work *work,
         .payload = {request->payload.data, request->payload.len},
         .message_kind = kind > UINT8_MAX ? UINT8_MAX : (uint8_t)kind,
         .target_sequence = request->target_sequence,
+        .replaced_sequence = request->replaced_sequence,
         .is_id_of_author = access_is_on(work->dispatch),
         .thread = !request->in_thread        ? THREAD_NONE
                   : request->also_in_channel ? THREAD_AND_CHANNEL

@@ -276,6 +276,27 @@ static void test_a_message_has_a_bounded_number_of_edits(void **state)
     fixture_close(&fixture);
 }
 
+static struct command replacing(uint64_t sequence, enum message_kind kind)
+{
+    struct command command = about("ann", kind, 1, "x");
+    command.replaced_sequence = sequence;
+    return command;
+}
+
+static void test_a_conditional_edit_replaces_only_the_latest_version(void **state)
+{
+    struct fixture fixture;
+    open_room(&fixture);
+    expect_refused(&fixture, replacing(2, MESSAGE_EDIT), COMMAND_MESSAGE_CHANGED);
+    const uint64_t first = expect_stored(&fixture, replacing(1, MESSAGE_EDIT));
+    expect_refused(&fixture, replacing(1, MESSAGE_EDIT), COMMAND_MESSAGE_CHANGED);
+    flush(&fixture);
+    const uint64_t second = expect_stored(&fixture, replacing(first, MESSAGE_EDIT));
+    expect_refused(&fixture, replacing(first, MESSAGE_EDIT), COMMAND_MESSAGE_CHANGED);
+    expect_refused(&fixture, replacing(second, MESSAGE_DELETE), COMMAND_REFUSED);
+    fixture_close(&fixture);
+}
+
 static struct command mark(const char *reader, uint64_t sequence)
 {
     return (struct command){.kind = COMMAND_MARK_READ,
@@ -460,6 +481,7 @@ int main(void)
         cmocka_unit_test(test_stored_bytes_stay_and_so_does_the_history_of_replicas),
         cmocka_unit_test(test_a_batch_with_a_wrong_target_stores_and_erases_nothing),
         cmocka_unit_test(test_a_message_has_a_bounded_number_of_edits),
+        cmocka_unit_test(test_a_conditional_edit_replaces_only_the_latest_version),
         cmocka_unit_test(test_a_read_mark_only_grows_and_ends_with_the_channel),
         cmocka_unit_test(test_unread_counts_are_right_after_edits_reactions_and_deletions),
         cmocka_unit_test(test_mentions_are_counted_while_they_are_unread),

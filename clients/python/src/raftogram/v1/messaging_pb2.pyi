@@ -152,6 +152,7 @@ class SendMessageRequest(_message.Message):
     LAYOUT_FIELD_NUMBER: _builtins.int
     IS_STREAMING_FIELD_NUMBER: _builtins.int
     ABOUT_THREAD_SEQUENCE_FIELD_NUMBER: _builtins.int
+    REPLACED_SEQUENCE_FIELD_NUMBER: _builtins.int
     channel_id: _builtins.str
     author_id: _builtins.str
     """empty: the caller"""
@@ -176,6 +177,8 @@ class SendMessageRequest(_message.Message):
     """of a bot's MESSAGE: AppendStream adds to its text, until StopStream"""
     about_thread_sequence: _builtins.int
     """with about_channel_id: the root of the thread in which clients show it"""
+    replaced_sequence: _builtins.int
+    """Of an EDIT, if not 0: it is stored only if this is the target's latest edit, or the target itself if it has none."""
     @_builtins.property
     def file_ids(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """of a MESSAGE: up to 10 unattached uploads of the caller to this channel"""
@@ -206,10 +209,11 @@ class SendMessageRequest(_message.Message):
         layout: _builtins.str = ...,
         is_streaming: _builtins.bool = ...,
         about_thread_sequence: _builtins.int = ...,
+        replaced_sequence: _builtins.int = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["mentioned", b"mentioned"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "also_in_channel", b"also_in_channel", "author_id", b"author_id", "buttons", b"buttons", "channel_id", b"channel_id", "client_message_id", b"client_message_id", "file_ids", b"file_ids", "in_thread", b"in_thread", "is_streaming", b"is_streaming", "kind", b"kind", "layout", b"layout", "mentioned", b"mentioned", "payload", b"payload", "target_sequence", b"target_sequence"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["about_channel_id", b"about_channel_id", "about_thread_sequence", b"about_thread_sequence", "also_in_channel", b"also_in_channel", "author_id", b"author_id", "buttons", b"buttons", "channel_id", b"channel_id", "client_message_id", b"client_message_id", "file_ids", b"file_ids", "in_thread", b"in_thread", "is_streaming", b"is_streaming", "kind", b"kind", "layout", b"layout", "mentioned", b"mentioned", "payload", b"payload", "replaced_sequence", b"replaced_sequence", "target_sequence", b"target_sequence"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -774,8 +778,11 @@ class SetCommandsRequest(_message.Message):
 
     BOT_ID_FIELD_NUMBER: _builtins.int
     COMMANDS_FIELD_NUMBER: _builtins.int
+    VALIDATE_ONLY_FIELD_NUMBER: _builtins.int
     bot_id: _builtins.str
     """empty: the caller"""
+    validate_only: _builtins.bool
+    """ignores bot_id, and only checks that a new app could have them; needs `users`"""
     @_builtins.property
     def commands(self) -> _containers.RepeatedCompositeFieldContainer[Global___Command]:
         """at most 50"""
@@ -785,10 +792,11 @@ class SetCommandsRequest(_message.Message):
         *,
         bot_id: _builtins.str = ...,
         commands: _abc.Iterable[Global___Command] | None = ...,
+        validate_only: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["bot_id", b"bot_id", "commands", b"commands"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["bot_id", b"bot_id", "commands", b"commands", "validate_only", b"validate_only"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
