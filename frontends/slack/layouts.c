@@ -5,6 +5,7 @@
 #include "base/unconst.h"
 #include "blocks/blocks.h"
 #include "slack/message_json.h"
+#include "slack/objects.h"
 
 static bool is_filled(const json_t *value)
 {
@@ -30,6 +31,13 @@ static json_t *filled(const json_t *arguments, const char *name, json_type type)
 {
     json_t *value = json_object_get(arguments, name);
     return is_filled(value) && json_typeof(value) == type ? value : NULL;
+}
+
+/* The name and emoji that the bot has chosen for this message. */
+static json_t *alias_of(const json_t *arguments)
+{
+    return json_pack("{sO*,sO*}", "username", filled(arguments, "username", JSON_STRING),
+                     "icon_emoji", filled(arguments, "icon_emoji", JSON_STRING));
 }
 
 static json_t *members_of(const json_t *arguments)
@@ -70,9 +78,9 @@ static bool needs_layout(struct slack_content *content, const json_t *arguments)
            !returns_unchanged(content, text);
 }
 
-static int encode(struct slack_layout *layout, const json_t *arguments)
+/* Takes ownership of `given`. */
+static int encode(struct slack_layout *layout, json_t *given)
 {
-    json_t *given = members_of(arguments);
     int rc = given != NULL ? blocks_restore_numbers(given) : ERR_NOMEM;
     if (rc == 0) {
         json_append_value(&layout->encoded, given);
@@ -100,11 +108,17 @@ static const char *read_complete(struct slack_layout *layout, const json_t *argu
     if (error != NULL) {
         return error;
     }
-    if (!needs_layout(&layout->content, arguments)) {
-        layout->members = json_pack("{sO*}", "text", filled(arguments, "text", JSON_STRING));
-        return NULL;
+    layout->keeps_payload = !needs_layout(&layout->content, arguments);
+    json_t *alias = alias_of(arguments);
+    int rc = 0;
+    if (!layout->keeps_payload) {
+        rc = encode(layout, slack_merge(members_of(arguments), alias));
+    } else {
+        rc = json_object_size(alias) > 0 ? encode(layout, json_incref(alias)) : 0;
+        json_decref(layout->members);
+        layout->members =
+            slack_merge(json_pack("{sO*}", "text", filled(arguments, "text", JSON_STRING)), alias);
     }
-    const int rc = encode(layout, arguments);
     if (rc == 0 || rc == ERR_NOMEM) {
         return rc == 0 ? NULL : "internal_error";
     }
@@ -136,6 +150,8 @@ void slack_layout_fill(struct slack_layout *layout, Raftogram__V1__SendMessageRe
     slack_content_fill(&layout->content, request);
     if (layout->encoded.size > 0) {
         request->layout = unconst(buf_text(&layout->encoded));
+    }
+    if (layout->encoded.size > 0 && !layout->keeps_payload) {
         request->payload = (ProtobufCBinaryData){0}; /* the node derives and shortens it */
     }
 }

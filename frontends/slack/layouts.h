@@ -9,6 +9,7 @@ struct slack_layout {
     struct slack_content content;
     json_t *members;    /* of the message, as the node will store them; NULL: they are not kept */
     struct buf encoded; /* for the request; empty: it needs no layout */
+    bool keeps_payload; /* the layout has no text */
     bool is_flattened;  /* its blocks or attachments cannot be kept */
 };
 

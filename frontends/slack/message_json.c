@@ -141,7 +141,8 @@ static json_t *text_json(const Raftogram__V1__StoredMessage *version, const json
 /* A layout may have any other member, such as `user`, which must not replace ours. */
 static json_t *layout_json(const char *text)
 {
-    static const char *const names[] = {"text", "blocks", "attachments", "metadata", "mrkdwn"};
+    static const char *const names[] = {"text",   "blocks",   "attachments", "metadata",
+                                        "mrkdwn", "username", "icon_emoji"};
     json_t *layout = NULL;
     json_t *members =
         blocks_parse(bytes_of_text(text), &layout) != ERR_NOMEM ? json_object() : NULL;

@@ -14,6 +14,7 @@ struct sending {
     bool is_read;
     const char *error; /* of the content */
     bool keeps_layout;
+    uint64_t replaced_sequence; /* the version from which an edit retains parts; 0: none */
     struct slack_layout layout;
 };
 
@@ -94,6 +95,7 @@ static void submit(struct slack_call *call, const char *channel_id, const char *
     request.client_message_id =
         send->client_message_id != NULL ? unconst(send->client_message_id) : id;
     request.kind = send->kind;
+    request.replaced_sequence = sending->replaced_sequence;
     request.file_ids = send->file_ids;
     request.n_file_ids = send->file_count;
     if (about_channel_id[0] != '\0') {
@@ -155,6 +157,7 @@ static void read_content(struct slack_call *call)
                              send->channel_id, send->target_sequence, &found);
     }
     const Raftogram__V1__StoredMessage *previous = (const void *)found;
+    sending->replaced_sequence = previous != NULL ? previous->sequence : 0;
     if (!sending->keeps_layout || rc == ERR_ACCESS) {
         sending->error = slack_content_read(&sending->layout.content, call->arguments);
     } else if (rc == 0 || rc == ERR_NOT_FOUND) {
@@ -169,7 +172,8 @@ static void warn_of(struct slack_call *call, const char *warning)
 {
     const char *name = warning + strlen("ignored_");
     const json_t *value = slack_json(call, name);
-    if (json_string_length(value) + json_array_size(value) + json_object_size(value) > 0) {
+    if (json_string_length(value) + json_array_size(value) + json_object_size(value) > 0 &&
+        json_object_get(slack_sent_members(call), name) == NULL) {
         slack_warn(call, warning);
     }
 }
@@ -180,9 +184,7 @@ static void warn_of_arguments(struct slack_call *call, const struct slack_send *
     warn_of(call, "ignored_username");
     warn_of(call, "ignored_icon_emoji");
     warn_of(call, "ignored_icon_url");
-    if (json_object_get(slack_sent_members(call), "metadata") == NULL) {
-        warn_of(call, "ignored_metadata");
-    }
+    warn_of(call, "ignored_metadata");
     warn_of(call, "ignored_file_ids");
     if (send->only_for != NULL && send->target_sequence == 0) {
         warn_of(call, "ignored_thread_ts");
@@ -201,10 +203,12 @@ static void on_content(struct slack_call *call)
         slack_fail(call, sending->error, NULL);
         return;
     }
+    if (!sending->is_read) {
+        /* The exchange keeps a copy. */
+        slack_charge(
+            call, 2 * (sending->layout.content.text.capacity + sending->layout.encoded.capacity));
+    }
     sending->is_read = true;
-    /* The exchange keeps a copy. */
-    slack_charge(call,
-                 2 * (sending->layout.content.text.capacity + sending->layout.encoded.capacity));
     if (sending->layout.is_flattened) {
         slack_warn(call, "blocks_stored_as_text");
     }
@@ -224,9 +228,10 @@ void slack_send(struct slack_call *call, const struct slack_send *send, slack_st
     }
     sending->send = *send;
     sending->next = next;
-    if (sending->is_read || send->kind == RAFTOGRAM__V1__MESSAGE_KIND__DELETE) {
+    if ((sending->is_read && !send->retains) || send->kind == RAFTOGRAM__V1__MESSAGE_KIND__DELETE) {
         address(call);
     } else {
+        slack_layout_finish(&sending->layout);
         sending->keeps_layout =
             blocks_are_kept(call->session->host->dispatch, &call->session->caller);
         call->is_large |= sending->keeps_layout && send->retains; /* it reads the store */

@@ -10,8 +10,10 @@ struct slack_send {
     Raftogram__V1__MessageKind kind; /* MESSAGE, EDIT or DELETE */
     const char *channel_id;
     uint64_t target_sequence; /* of an edit, a deletion or a reply in a thread; 0: none */
-    bool retains;             /* an edit keeps what it omits; only after a read of its channel */
-    bool is_broadcast;        /* the reply also appears in the channel */
+    /* An edit keeps what it omits, or fails with MESSAGE_CHANGED. It needs a read of its channel
+     * before each attempt. */
+    bool retains;
+    bool is_broadcast; /* the reply also appears in the channel */
     /* Not NULL: the message goes to the direct channel with this user, and is about channel_id. A
      * target_sequence is then a thread's root, and needs slack_has_layouts(). */
     const char *only_for;

@@ -1,5 +1,6 @@
-/* Runs one caller's updates of one message in order. Each retains what it omits, so two at once
- * would undo each other. The queue is this node's, and is limited by the caller's connections. */
+/* Runs one caller's updates of one message in order. Each retains what it omits, so of many at once
+ * all but one would have to begin again. The queue is this node's, and is limited by the caller's
+ * connections. */
 #ifndef RAFTOGRAM_SLACK_UPDATE_QUEUE_H
 #define RAFTOGRAM_SLACK_UPDATE_QUEUE_H
 

@@ -14,7 +14,7 @@
     "commands,connections:write,emoji:read,files:read,files:write,groups:history,groups:read," \
     "groups:write,im:history,im:read,im:write,mpim:history,mpim:read,mpim:write,pins:read,"    \
     "pins:write,reactions:read,reactions:write,team:read,usergroups:read,users.profile:read,"  \
-    "users:read,users:read.email"
+    "users:read,users:read.email,bookmarks:write,chat:write.customize"
 
 /* `text` is JSON or YAML, in UTF-8. Returns an object that the caller owns, or NULL with `error`:
  *

@@ -11,6 +11,7 @@ import { groupMention } from '../groups/group_mentions.js';
 import { isGuest } from '../guests/guests.js';
 import { markedNodes, plainText } from '../markup/markdown.js';
 import { avatar, mentionText, nameElement, nameText, senderNote } from '../people/names.js';
+import { aliasElement, mayHaveAlias } from './alias.js';
 import { showReactions } from './reactions_view.js';
 import { EVERYONE, isAddressed, isMentioned, references } from '../references.js';
 import { authorOf, isMemberChange, isReminder } from '../lib/story.js';
@@ -312,6 +313,7 @@ export function fillMessage(element, { view, place, isOwn, may, me, quote, threa
   let previews = null;
   const isRich = hasBlocks(message);
   const shown = setParts(body.firstChild, [
+    ['alias', mayHaveAlias(message) && version, () => aliasElement(message)],
     ['quote', quoted, () => quoteOf(quote, quoted)],
     ['text', isDeleted ? `deleted ${isErased}` : !isRich && !message.isStreaming && version, () => (isDeleted ? tombstone(isErased) : editedContent(view, me))],
     ['stream', Boolean(message.isStreaming), () => streamBox(place, message, me)],

@@ -3,6 +3,8 @@
 #include "slack/target.h"
 #include "slack/update_queue.h"
 
+#define CONFLICTS_MAX 16
+
 struct post {
     char channel_id[LOOKUP_ID_BYTES_MAX + 1];
     char user_id[LOOKUP_ID_BYTES_MAX + 1]; /* of postEphemeral */
@@ -11,6 +13,7 @@ struct post {
     struct slack_ts ts; /* of the entry that was sent */
     slack_step *dated;
     slack_step *found; /* of update and delete */
+    unsigned conflict_count;
     struct lookup_member member;
 };
 
@@ -372,7 +375,8 @@ static void change(struct slack_call *call, Raftogram__V1__MessageKind kind, sla
     const struct slack_send send = {.kind = kind,
                                     .channel_id = place->channel->channel_id,
                                     .target_sequence = place->sequence,
-                                    .retains = true};
+                                    .retains = true,
+                                    .may_fail = kind == RAFTOGRAM__V1__MESSAGE_KIND__EDIT};
     slack_send(call, &send, next);
 }
 
@@ -412,10 +416,22 @@ static void warn_of_omissions(struct slack_call *call)
     }
 }
 
+static void send_edit(struct slack_call *call);
+
+/* After an update through another node, a read brings this node up to date. */
 static void on_updated(struct slack_call *call)
 {
-    warn_of_omissions(call);
-    date_sent(call, end_update);
+    const struct slack_place *place = slack_target(call);
+    if (call->exchange.response != NULL) {
+        warn_of_omissions(call);
+        date_sent(call, end_update);
+    } else if (client_has_reason(&call->exchange.status, "MESSAGE_CHANGED") &&
+               ++post_of(call)->conflict_count < CONFLICTS_MAX) {
+        call->next = send_edit;
+        slack_find_ts(&call->exchange, place->channel->channel_id, place->sequence);
+    } else {
+        slack_fail_status(call);
+    }
 }
 
 static void send_edit(struct slack_call *call)
@@ -470,6 +486,7 @@ static const struct slack_error post_errors[] = {
     {0},
 };
 static const struct slack_error update_errors[] = {
+    {"MESSAGE_CHANGED", "ratelimited"},
     {"NOT_AUTHOR", "cant_update_message"},
     {"NOT_EDITABLE", "cant_update_message"},
     {0},

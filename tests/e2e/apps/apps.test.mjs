@@ -230,6 +230,7 @@ test('a button whose blocks were stored as text still asks first', async () => {
   await bot.send({ channelId: 'general', text: 'Old tables', buttons: [{ actionId: 'button-1?It is final.', label: 'Drop', value: 'drop' }] });
   const page = await scene.open(scene.bob, '#general');
   const drops = async () => (await interactionsOf('bob')).all.filter(({ value }) => value === 'drop').length;
+  await see(page, '#messages .author', 'Deploy bot');
   for (const choice of ['Cancel', 'Drop']) {
     await press(page, 'Drop');
     await see(page, '#confirm-dialog', /It is final\..*Deploy bot/);
@@ -238,6 +239,12 @@ test('a button whose blocks were stored as text still asks first', async () => {
     await gone(page, '#confirm-dialog');
   }
   await until('the press', async () => await drops() === 1);
+});
+
+test('a name that a bot chooses for a message is text below its own', async () => {
+  await scene.channel('logs');
+  await bot.send({ channelId: 'logs', text: 'Disk full', layout: JSON.stringify({ username: '<b>@ann</b>\u202e', icon_emoji: ':ghost:' }) });
+  await see(await scene.open(scene.bob, '#logs'), '#messages .message', /Deploy bot.*👻 as <b>@ann<\/b>Disk full/);
 });
 
 test('a command is chosen and sent by touch', async () => {

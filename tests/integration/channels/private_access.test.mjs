@@ -202,6 +202,7 @@ const SLACK_ON_CHANNEL = {
   'reactions.get': [[at(1), NO_MESSAGE, NO_SCOPE, OK]],
   'chat.scheduleMessage': [[slack({ text: 'x', post_at: Math.floor(Date.now() / 1000) + 86400 }), ...Array(3).fill('SLACK restricted_action')]],
   'chat.scheduledMessages.list': [[slack(), ...Array(3).fill('SLACK restricted_action')]],
+  'bookmarks.add': [[(...place) => ({ channel_id: slack()(...place).channel, title: 'x', link: 'https://example.org' }), OK, NO_SCOPE, OK]],
   'pins.list': [[slack(), OK, NO_SCOPE, OK]],
   'pins.add': [[at(1), NO_MESSAGE, NO_SCOPE, OK]],
   'pins.remove': [[at(1), NO_MESSAGE, NO_SCOPE, 'SLACK no_pin']],

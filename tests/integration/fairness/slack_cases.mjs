@@ -107,6 +107,8 @@ export const SLACK_CASES = {
   'usergroups.users.list': (member) => largeGroups(member).then(([usergroup]) => ({ request: { usergroup }, check: isOk, calls: CALLS })),
   'users.getPresence': onLargeTeam(([user]) => ({ user })),
   'users.profile.get': onLargeTeam(([user]) => ({ user })),
+  'bookmarks.add': async (member) =>
+    ({ request: { channel_id: await publicChannel(member), title: quotes(3000), link: 'https://example.org/'.padEnd(3000, 'a') }, check: isOk, calls: CALLS }),
   'pins.list': onLargeMessage(2, {}),
   'pins.add': onLargeMessage(2, {}, 'already_pinned'),
   'pins.remove': onLargeMessage(1, {}, 'no_pin'),

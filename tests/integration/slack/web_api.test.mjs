@@ -185,9 +185,52 @@ test('an argument that has no effect is named in a warning', async () => {
   const { ts, warning } = await slack('chat.postMessage', { channel, text: 'x', username: '', as_user: true, reply_broadcast: false });
   assert.equal(warning, undefined);
   assert.equal(await warned('chat.postMessage', { username: 'ci', icon_emoji: ':ghost:', icon_url: 'x', metadata: 'no object' }),
-    'ignored_username,ignored_icon_emoji,ignored_icon_url,ignored_metadata');
+    'ignored_icon_url,ignored_metadata');
   assert.equal(await warned('chat.update', { ts, file_ids: ['F1'], reply_broadcast: true }), 'ignored_file_ids,ignored_reply_broadcast');
   assert.equal(await warned('chat.postEphemeral', { user: 'ann', thread_ts: '1.999999' }), 'ignored_thread_ts');
+});
+
+test('a message keeps its username and emoji through an update, and they change neither its text nor its author', async () => {
+  const { channelId, channel } = await newChannel();
+  const content = { channel, text: '@ann *look*', link_names: true };
+  await slack('chat.postMessage', content);
+  const { ts } = await slack('chat.postMessage', { ...content, username: 'ann', icon_emoji: ':ghost:' });
+  const [without, named] = (await history(channelId)).map(({ authorId, text, mentioned }) => ({ authorId, text, mentioned }));
+  assert.deepEqual(named, without);
+  for (const change of [{ text: 'new' }, { blocks: [{ type: 'divider' }] }]) {
+    await slack('chat.update', { channel, ts, ...change });
+    const [message] = (await slack('conversations.replies', { channel, ts })).messages;
+    assert.deepEqual([message.text, message.username, message.icon_emoji, message.user], ['new', 'ann', ':ghost:', slackId('U', 'helper')]);
+  }
+});
+
+test('a bookmark is a pinned link, and leaves no message if the pins are full', async () => {
+  const { channelId, channel } = await newChannel();
+  const bookmark = { channel_id: channel, type: 'link', title: 'Call <!channel>', link: 'https://example.org/a?b&c' };
+  assert.equal(await errorOf('bookmarks.add', { ...bookmark, link: 'ftp://example.org' }), 'invalid_link');
+  assert.deepEqual((await slack('bookmarks.add', bookmark)).bookmark, { ...bookmark, id: 'Bk1' });
+  assert.equal((await slack('pins.list', { channel })).items.length, 1);
+  const [{ text, mentioned }] = await history(channelId);
+  assert.match(text, /\[Call .*channel>\]\(https:\/\/example\.org\/a\?b&c\)/);
+  assert.ok(!mentioned?.isEveryone);
+  const filler = await newBot('filler', ['member']);
+  assert.equal(await until('full pins', () => errorOf('bookmarks.add', bookmark, filler), { every: 0 }), 'too_many_bookmarks');
+  const { messages } = await slack('conversations.history', { channel, limit: 200 });
+  assert.equal(messages.length, (await slack('pins.list', { channel })).items.length);
+});
+
+test('updates of different parts through two nodes at once keep each other', async () => {
+  const { channel } = await newChannel();
+  const updater = await newBot('updater', ['member']);
+  const { ts } = await slack('chat.postMessage', { channel, text: 't' }, updater);
+  for (const word of 'abcdefgh') {
+    const parts = { blocks: [{ type: 'divider', block_id: word }], attachments: [{ text: word }], metadata: { event_type: word } };
+    const results = await Promise.all(Object.entries(parts).map(([name, value], i) =>
+      callSlack(team.cluster.nodes[i % 2], updater, 'chat.update', { channel, ts, [name]: value })));
+    assert.deepEqual(results.filter(({ ok }) => !ok), []);
+    const { blocks, attachments, metadata } = (await slack('conversations.replies', { channel, ts }, updater)).messages[0];
+    assert.deepEqual({ blocks, attachments, metadata }, parts);
+  }
 });
 
 test('replies stay in their thread unless they are broadcast', async () => {
