@@ -119,6 +119,12 @@ COSTS = {
         Cost("idle", "CPU time of three nodes, ms per s", "CPU time per second while {waiting:,} wait", "ms",
              "without"),
     ],
+    "streams": [
+        Cost("answers", "another send meanwhile, p99 ms", "another send while {count} answers stream, p99", "ms",
+             "without"),
+        Cost("answers", "from a piece to its reader, p99 ms", "from a piece to its reader, p99", "ms"),
+        Cost("answers", "stored for 20 kB in 200 pieces, kB", "stored for an answer of 20 kB in 200 pieces", "kB"),
+    ],
     "push": [
         Cost("everyone", "from the end of the delay to the last request, s",
              "pushing an `@channel` to {devices:,} devices, after `push.delay`", "s"),

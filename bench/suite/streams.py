@@ -5,6 +5,7 @@ import asyncio
 import concurrent.futures
 import contextlib
 import json
+import os
 import secrets
 import time
 from collections.abc import Callable
@@ -14,6 +15,7 @@ import goals
 from account_clients import Connection, connect
 from clusters import Failure
 from connection_clients import Result
+from fairness_floods import NICENESS
 from goals import Amount, Comparison
 from plain_clients import Client, Service, running
 from scheduled import ACCOUNTS, p99_ms
@@ -69,7 +71,7 @@ async def stream(bot: Connection, reader: Connection, channel: str, pace: float)
 
 
 def stream_all(addresses: tuple[str, str], token: str, readers: dict[str, str], pace: float) -> list[float]:
-    """It has a process of its own, so that it does not delay the measured sender."""
+    """It has a process of its own, at a low priority, so that it does not delay the measured sender."""
     async def one(number: int, channel: str) -> list[float]:
         await asyncio.sleep(number * 11 * pace / len(readers))
         async with connect(addresses[0], f"xoxb-{token}") as bot, connect(addresses[1], readers[channel]) as reader:
@@ -78,6 +80,7 @@ def stream_all(addresses: tuple[str, str], token: str, readers: dict[str, str], 
     async def together() -> list[float]:
         return [delay for delays in await asyncio.gather(*map(one, range(len(readers)), readers)) for delay in delays]
 
+    os.nice(NICENESS)
     return asyncio.run(together())
 
 
@@ -113,21 +116,22 @@ class Section(goals.Section):
             return {"quiet": quiet, "busy": busy, "piece": p99_ms(streaming.result()),
                     "stored": max(int(channel["storedBytes"]) for channel in channels) / 1000}
 
-    def answers(self, count: int) -> list[Result]:
+    def answers(self, count: int, number: int) -> Result:
         code_file = self.folder / "setup_code"
         code_file.touch(mode=0o600)
         code_file.write_text(secrets.token_urlsafe())
-        cluster = clusters.Raftogram(self.folder, self.daemon, "answers", settings=(
+        cluster = clusters.Raftogram(self.folder, self.daemon, f"answers{number}", settings=(
             "slack: {enabled: true}\n"
             f"auth:\n  mode: required\n  accounts: {{enabled: true, setup_code_file: {code_file}}}\n"
             '  roles:\n    member: {channels: {"*": [read, send]}}\n'
             '    admin: {channels: {"*": [read, send, create]}, cluster: [users], conversations: [create]}\n'))
         with running(cluster, self.arguments.keep) as service:
-            return [self.measure(service, code_file.read_text(), count)]
+            return self.measure(service, code_file.read_text(), count)
 
     def run(self, say: Callable[[str], None]) -> Result:
         count = QUICK_ANSWERS if self.arguments.quick else ANSWERS
-        return {"count": count, **goals.run_rows("streams", {"answers": lambda: self.answers(count)}, say)}
+        rows = {"answers": lambda: [self.answers(count, number) for number in range(self.arguments.rounds)]}
+        return {"count": count, **goals.run_rows("streams", rows, say)}
 
 
 REPORT = goals.Report("streams", lambda document: f"{document['count']} answers stream at once", [
