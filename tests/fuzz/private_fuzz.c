@@ -87,9 +87,9 @@ static void take_entry(struct input *input, struct buf *out)
     }
     if (what == 0xff) {
         struct buf value = {0};
-        name_change_encode(
-            &(struct name_change){command.author_id, command.name, command.channel_id, detail & 1},
-            &value);
+        name_change_encode(&(struct name_change){command.author_id, command.name,
+                                                 command.channel_id, detail & 1, detail & 2},
+                           &value);
         command_encode(&(struct command){.kind = COMMAND_CHANNEL_NAME,
                                          .value = rights < 128 ? buf_bytes(&value)
                                                                : take_bytes(input, detail)},

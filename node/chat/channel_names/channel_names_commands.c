@@ -81,8 +81,10 @@ static enum command_outcome decide(struct record_access *records, const struct n
         return change->is_admin != 0 ? COMMAND_OK : COMMAND_FORBIDDEN;
     }
     struct channel_access access;
-    enum command_outcome outcome = records_find_access(records, bot, change->channel_id,
-                                                       CLAIMS_OF_MEMBER, CHANNEL_SEE, &access);
+    const struct claims claims = {.may_be_private = true,
+                                  .is_not_public = change->is_not_public != 0};
+    enum command_outcome outcome =
+        records_find_access(records, bot, change->channel_id, claims, CHANNEL_SEE, &access);
     if (outcome == COMMAND_OK) {
         access.channel->pins++;
         outcome = put_binding(records, change, digest, &access);

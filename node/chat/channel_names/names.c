@@ -53,6 +53,7 @@ static const struct record_field change_fields[] = {
     RECORD_BYTES(name_change, name, COMMAND_ID_BYTES_MAX),
     RECORD_BYTES(name_change, channel_id, COMMAND_ID_BYTES_MAX),
     RECORD_NUMBER(name_change, is_admin),
+    RECORD_NUMBER(name_change, is_not_public),
 };
 
 void name_change_encode(const struct name_change *change, struct buf *out)

@@ -72,6 +72,7 @@ struct name_change {
     struct bytes name;
     struct bytes channel_id; /* empty: an admin removes the binding */
     uint64_t is_admin;
+    uint64_t is_not_public; /* the bot's roles do not allow a public channel with this id */
 };
 
 void name_change_encode(const struct name_change *change, struct buf *out);

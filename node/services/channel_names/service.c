@@ -9,12 +9,11 @@
 
 extern const struct method_row find_name_methods[];
 
-/* Apply decides about a private channel. */
-static bool may_name_channel(struct work *work, struct bytes id)
+static bool may_use_public(struct work *work, struct bytes id)
 {
     struct access_view view;
     (void)access_open_view(work->dispatch, &work->call->caller, AUTH_READ, &view);
-    const bool is_allowed = conversation_may_be_private(id) || names_may_use_public(&view, id);
+    const bool is_allowed = names_may_use_public(&view, id);
     access_close_view(&view);
     return is_allowed;
 }
@@ -27,7 +26,7 @@ static bool bind_prepare(struct work *work)
     }
     const struct principal *caller = work->call->caller.principal;
     const bool is_admin = request->bot_id[0] != '\0';
-    const struct name_change change = {
+    struct name_change change = {
         .bot_id = bytes_of_text(is_admin ? request->bot_id : caller->subject),
         .name = bytes_of_text(request->name),
         .channel_id = bytes_of_text(request->channel_id),
@@ -39,7 +38,8 @@ static bool bind_prepare(struct work *work)
                                  "name must have 1 to 256 bytes, channel_id at most 256, and "
                                  "bot_id must be the id of an account");
     }
-    if (!is_admin && !may_name_channel(work, change.channel_id)) {
+    change.is_not_public = !is_admin && !may_use_public(work, change.channel_id);
+    if (change.is_not_public != 0 && !conversation_may_be_private(change.channel_id)) {
         work_finish_with_error(work, ERR_NOT_FOUND);
         return false;
     }

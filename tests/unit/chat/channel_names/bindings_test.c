@@ -12,7 +12,7 @@ static enum command_outcome bind_name(struct fixture *f, const char *bot_id, con
 {
     struct buf value = {0};
     name_change_encode(&(struct name_change){bytes_of_text(bot_id), bytes_of_text(name),
-                                             bytes_of_text(channel_id), is_admin},
+                                             bytes_of_text(channel_id), is_admin, 0},
                        &value);
     const enum command_outcome outcome =
         apply(f, (struct command){.kind = COMMAND_CHANNEL_NAME, .value = buf_bytes(&value)})

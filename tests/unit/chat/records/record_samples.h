@@ -486,7 +486,7 @@ static inline void samples_schedule(struct chat *chat, int64_t now_ms)
 static inline void samples_name_channel(struct chat *chat, int64_t now_ms)
 {
     const struct name_change change = {bytes_of_text("shipper"), bytes_of_text("ship_it"),
-                                       bytes_of_text("ship-it"), 0};
+                                       bytes_of_text("ship-it"), 0, 0};
     struct buf values[2] = {0};
     struct buf entry = {0};
     name_change_encode(&change, &values[0]);
