@@ -130,13 +130,17 @@ static const char *read_complete(struct slack_layout *layout, const json_t *argu
 const char *slack_layout_read(struct slack_layout *layout, json_t *arguments,
                               const Raftogram__V1__StoredMessage *previous)
 {
-    const bool changes_anything = is_filled(json_object_get(arguments, "text")) ||
-                                  is_filled(json_object_get(arguments, "markdown_text")) ||
-                                  json_object_get(arguments, "blocks") != NULL ||
+    const bool has_text = is_filled(json_object_get(arguments, "text")) ||
+                          is_filled(json_object_get(arguments, "markdown_text"));
+    const bool changes_anything = has_text || json_object_get(arguments, "blocks") != NULL ||
                                   json_object_get(arguments, "attachments") != NULL ||
                                   json_object_get(arguments, "metadata") != NULL;
     if (previous == NULL || !changes_anything) {
         return read_complete(layout, arguments);
+    }
+    if (previous->streaming_case == RAFTOGRAM__V1__STORED_MESSAGE__STREAMING_IS_STREAMING &&
+        !has_text && !is_filled(json_object_get(arguments, "blocks"))) {
+        return "streaming_state_conflict"; /* only its first text could be retained */
     }
     json_t *complete = json_copy(arguments);
     const char *error =

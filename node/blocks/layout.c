@@ -27,8 +27,10 @@ static bool is_absent_or(const json_t *value, json_type type)
 int layout_encode(json_t *layout, struct buf *out, const char **error)
 {
     if (!is_absent_or(json_object_get(layout, "text"), JSON_STRING) ||
+        !is_absent_or(json_object_get(layout, "username"), JSON_STRING) ||
+        !is_absent_or(json_object_get(layout, "icon_emoji"), JSON_STRING) ||
         !is_absent_or(json_object_get(layout, "metadata"), JSON_OBJECT)) {
-        *error = "text must be a string, and metadata an object";
+        *error = "text, username and icon_emoji must be strings, and metadata an object";
         return ERR_INVALID;
     }
     struct blocks_error refusal = {0};

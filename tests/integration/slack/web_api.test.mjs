@@ -197,6 +197,7 @@ test('a message keeps its username and emoji through an update, and they change 
   const { ts } = await slack('chat.postMessage', { ...content, username: 'ann', icon_emoji: ':ghost:' });
   const [without, named] = (await history(channelId)).map(({ authorId, text, mentioned }) => ({ authorId, text, mentioned }));
   assert.deepEqual(named, without);
+  await assert.rejects(team.call({ authorization: `Bearer ${token}` }, 'SendMessage', { channelId, layout: '{"text":"x","username":5}' }), /must be strings/);
   for (const change of [{ text: 'new' }, { blocks: [{ type: 'divider' }] }]) {
     await slack('chat.update', { channel, ts, ...change });
     const [message] = (await slack('conversations.replies', { channel, ts })).messages;

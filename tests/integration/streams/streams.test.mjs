@@ -142,6 +142,7 @@ test('Slack\'s pieces may split a reference, and tasks and blocks surround the t
   const { ts } = await bot.slack('chat.startStream', { channel, thread_ts: thread, chunks: JSON.stringify([{ type: 'markdown_text', text: '**Hi** ' }, task('pending', '1')]) });
   assert.deepEqual(await bot.slack('chat.appendStream', { channel, ts, markdown_text: '@channel <@' }), { ok: true, channel, ts });
   const reply = async () => (await bot.slack('conversations.replies', { channel, ts: thread })).messages[1];
+  assert.equal((await bot.slack('chat.update', { channel, ts, attachments: [{ text: 'x' }] })).error, 'streaming_state_conflict');
   const running = await reply();
   assert.deepEqual([running.text, running.streaming_state], ['**Hi** @channel <@', 'in_progress']);
   assert.equal((await bot.slack('chat.stopStream', { channel, ts, blocks: [{}] })).error, 'invalid_blocks');
