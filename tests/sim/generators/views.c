@@ -17,7 +17,6 @@ struct model {
         uint64_t opened_ms[IDS];
     } pairs[TEAM_PEOPLE][TEAM_BOTS];
     uint64_t now_ms;
-    bool has_turned_back; /* log time has, by more than a lifetime, which ends modals */
     uint64_t hash_count;
 };
 
@@ -79,8 +78,7 @@ static bool generate(void *context, struct team_draft *draft)
 
 static bool is_certain(const struct model *model, const struct pair *pair, uint64_t id)
 {
-    return id == VIEW_HOME_ID ||
-           (!model->has_turned_back && model->now_ms < pair->opened_ms[id] + VIEW_LIFETIME_MS);
+    return id == VIEW_HOME_ID || model->now_ms < pair->opened_ms[id] + VIEW_LIFETIME_MS;
 }
 
 static void follow_change(struct model *model, const struct team_entry *entry,
@@ -106,6 +104,17 @@ static void follow_change(struct model *model, const struct team_entry *entry,
     pair->hashes[id] = change->view.hash;
 }
 
+/* Log time has turned back by more than a lifetime, which may end the open modals. */
+static void expire_all(struct model *model)
+{
+    for (int i = 0; i < TEAM_PEOPLE * TEAM_BOTS; i++) {
+        uint64_t *opened_ms = model->pairs[i % TEAM_PEOPLE][i / TEAM_PEOPLE].opened_ms;
+        for (int id = 0; id < IDS; id++) {
+            opened_ms[id] = opened_ms[id] != 0 ? 1 : 0;
+        }
+    }
+}
+
 static void follow(void *context, const struct team_entry *entry)
 {
     struct model *model = context;
@@ -115,8 +124,10 @@ static void follow(void *context, const struct team_entry *entry)
     if ((uint64_t)command->timestamp_ms > model->now_ms) {
         model->now_ms = (uint64_t)command->timestamp_ms;
     }
-    model->has_turned_back |= command->kind == COMMAND_VIEW &&
-                              (uint64_t)command->timestamp_ms + VIEW_LIFETIME_MS < model->now_ms;
+    if (command->kind == COMMAND_VIEW &&
+        (uint64_t)command->timestamp_ms + VIEW_LIFETIME_MS < model->now_ms) {
+        expire_all(model);
+    }
     if (entry->result.outcome != COMMAND_OK) {
         return;
     }
