@@ -12,6 +12,7 @@
 #include "chat/hooks/apply_hooks.h"
 #include "chat/import/import.h"
 #include "chat/make_private/apply_former_ids.h"
+#include "chat/slack/members.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -182,6 +183,18 @@ static void put_readers(struct step *step, const struct attended *at)
     free(readers);
 }
 
+/* Slack apps keep a list of their channels, so they must learn the new id first. */
+static void note_stayers(const struct step *step, const struct attended *at)
+{
+    for (size_t i = 0; i < step->entry_count; i++) {
+        const struct bytes id = step->entries[i].member.subject;
+        const struct reader_key reader = reader_key_of(id);
+        if (joins_get(at, &reader, false).state == JOIN_CURRENT) {
+            slack_note_move(at->records, at->life, at->stored_id, id);
+        }
+    }
+}
+
 static void put_records(struct step *step)
 {
     struct member_list *members = &step->members;
@@ -195,6 +208,7 @@ static void put_records(struct step *step)
     };
     at.stored_id = members->stored_id;
     members->life = at.life;
+    note_stayers(step, &at);
     put_members(step);
     put_readers(step, &at);
     records_move_hooks(&members->records, &heir);

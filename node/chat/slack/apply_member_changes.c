@@ -78,6 +78,17 @@ void slack_note_member(struct record_access *records, uint64_t life, struct byte
     }
 }
 
+void slack_note_move(struct record_access *records, uint64_t life, struct bytes stored_id,
+                     struct bytes user_id)
+{
+    const struct slack_member_change change = {
+        .life = life, .stored_id = stored_id, .user_id = user_id, .kind = SLACK_CHANGE_MOVED};
+    const struct reader_key bot = reader_key_of(user_id);
+    if (records_get(records, RECORD_KEY(slack_lease_record, &bot)).size > 0) {
+        (void)append(records, change);
+    }
+}
+
 void slack_note_new_channel(struct record_access *records, uint64_t life, struct bytes id,
                             struct bytes creator_id)
 {

@@ -15,6 +15,7 @@ enum slack_change_kind {
     SLACK_CHANGE_NEW_CHANNEL = 2, /* a public one; the user is its creator */
     SLACK_CHANGE_NEW_PERSON = 3,  /* these two have no channel */
     SLACK_CHANGE_ACCOUNT = 4,
+    SLACK_CHANGE_MOVED = 5, /* the user is a bot that stays in a channel that is made private */
 };
 
 struct slack_member_change {
@@ -43,6 +44,9 @@ struct record_access;
 /* For apply: the present command has somebody join or leave a channel that is not direct. */
 void slack_note_member(struct record_access *records, uint64_t life, struct bytes stored_id,
                        struct bytes user_id, bool has_joined);
+/* The member stays in a channel that gets this new id. */
+void slack_note_move(struct record_access *records, uint64_t life, struct bytes stored_id,
+                     struct bytes user_id);
 void slack_note_new_channel(struct record_access *records, uint64_t life, struct bytes id,
                             struct bytes creator_id);
 /* `before` is zeroed for a new account. */

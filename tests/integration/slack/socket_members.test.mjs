@@ -77,7 +77,7 @@ test("a private channel's changes are for its members, and a direct one has none
   await expect(inside, '+inside C by ann', '+outside C by ann');
   await expect(outside, '+outside C by ann');
   const { channelId } = (await call('ann', 'MakeChannelPrivate', { channelId: 'moving', memberIds: ['inside', 'bob'] })).channel;
-  await expect(inside, '+bob G by ann', '-outside G');
+  await expect(inside, '+inside G', '+bob G by ann', '-outside G');
   await call('bob', 'RemoveChannelMember', { channelId });
   await call('ann', 'AddChannelMembers', { channelId, userIds: ['bob'] });
   await expect(inside, '-bob G', '+bob G by ann');
