@@ -329,6 +329,14 @@ groups:
           summary: "{{ $labels.instance }} has stopped indexing for search"
           description: Its disk is nearly full, or the index has an error. The node's log says which.
 
+      - alert: RaftogramPreviewsFailed
+        expr: raftogram_previews_sandbox_failed == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} makes no previews of images"
+          description: Its sandbox cannot be set up. The event preview_sandbox_failed in its log says why.
+
       - alert: RaftogramHooksFailing
         expr: max by (job) (raftogram_hooks_failing) > 0
         for: 15m

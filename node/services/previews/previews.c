@@ -50,6 +50,7 @@ struct preview_metrics {
     uint64_t waiting;
     uint64_t cache_bytes;
     bool is_on;
+    bool has_failed;
 };
 
 struct previews {
@@ -190,6 +191,7 @@ static void conclude(struct previews *self, struct preview_entry *entry, struct 
     self->metrics.impossible += entry->state == PREVIEW_NEVER;
     self->metrics.interrupted += entry->state == PREVIEW_LATER;
     self->metrics.is_on &= entry->state != PREVIEW_OFF;
+    self->metrics.has_failed = !self->metrics.is_on;
     end_job(self, entry->job);
     preview_cache_keep(&self->cache, entry);
 }
@@ -353,6 +355,7 @@ static void *run(void *context)
         preview_probe(&(struct preview_limit){DECODE_NS_MAX, is_stopping, self});
     pthread_mutex_lock(&self->lock);
     self->metrics.is_on = has_sandbox;
+    self->metrics.has_failed = !has_sandbox;
     while (!is_stopping(self)) {
         const uint64_t now_ns = clock_monotonic_ns(clock_system());
         decay_usage(self, now_ns);
@@ -486,6 +489,8 @@ void previews_close(struct preview_ticket *ticket)
 
 static const struct metric metric_rows[] = {
     ROW(FLAG, is_on, "previews_enabled", "0 if previews are off, or their sandbox has failed."),
+    ROW(FLAG, has_failed, "previews_sandbox_failed",
+        "1 if previews are off because their sandbox has failed."),
     ROW(COUNTER, made, "previews_made_total", "Previews that this node has made."),
     ROW(COUNTER, hits, "previews_cache_hits_total", "Requests for a cached preview or failure."),
     ROW(COUNTER, impossible, "previews_impossible_total", "Files found to have no preview."),

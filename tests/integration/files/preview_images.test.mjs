@@ -184,6 +184,7 @@ describe('previews of images', needs(runs('vips', '--version'), 'vips (libvips-t
       team.cluster.startNode(node.index);
       await team.cluster.ready(node);
       await until('the warning', () => node.process.stderr.includes('preview_sandbox_failed'));
+      await until('the metric', async () => /^raftogram_previews_sandbox_failed 1$/m.test(await (await fetch(`http://${node.http}/metrics`, { headers: team.root })).text()));
       assert.equal(verdictOf(await request(quarters())), '415 NO_PREVIEW');
     });
   }
