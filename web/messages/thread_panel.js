@@ -79,13 +79,14 @@ export class ThreadPanel {
   #scroller = make('div', { class: 'thread-scroller', id: 'thread', tabindex: '0', role: 'group', 'aria-label': 'Messages of the thread' }, this.#content);
   #standIn = button({ class: 'compose-stand-in', id: 'thread-stand-in' }, 'Reply in this thread', () => this.#write());
   #box = make('div', { class: 'thread-box' }, this.#also);
+  #outage = make('div', { class: 'banner thread-outage', role: 'status' });
   #panel = new Panel({
     name: 'thread',
     kind: 'thread',
     title: ['Thread ', this.#channel],
     subtitle: make('p', {}, this.#count, this.#subject),
     actions: [this.#follow],
-    content: [this.#scroller, this.#box],
+    content: [this.#outage, this.#scroller, this.#box],
     onDismiss: () => this.#leave(),
   });
 
@@ -107,6 +108,9 @@ export class ThreadPanel {
     timeline.threadRows = () => /** @type {any} */ (this.#thread?.rows ?? []);
     onReturn(() => this.#markRead());
     showTopDay(this.#scroller);
+    const copyBanner = () => setText(this.#outage, part('banner').hidden ? '' : part('banner-text').textContent);
+    new MutationObserver(copyBanner).observe(part('banner'), { attributeFilter: ['hidden'], childList: true, characterData: true, subtree: true });
+    copyBanner();
     this.#client = client;
     this.#channels = channels;
     this.#timeline = timeline;

@@ -6,6 +6,7 @@ import { plural } from '../lib/format.js';
 import { button, describe } from '../lib/forms.js';
 import { Panel } from '../lib/panel.js';
 import { movedTo } from '../make_private/moves.js';
+import { labelOf } from '../people/channel_names.js';
 import { isPassing } from '../raftogram.js';
 import { afterChange } from '../store/effects.js';
 import { overrides } from '../store/overrides.js';
@@ -61,9 +62,10 @@ export class UnreadPanel {
   #turn = 0; // so that a busy channel does not take all reloads
   #status = make('p', { class: 'panel-status', role: 'status' });
   #list = make('div', { id: 'unread-groups' });
+  #kept = make('div', { id: 'unread-kept' }); // links to the offline copy
   #more = button('', () => this.#extend()[0]?.element.querySelector('a')?.focus());
   #readAll = button('Mark all as read', async () => { if (await askToReadAll(this.#parts)) this.#close(); }, 'text-button');
-  #body = make('div', { class: 'panel-body', tabindex: '-1' }, this.#list, this.#status, this.#more);
+  #body = make('div', { class: 'panel-body', tabindex: '-1' }, this.#list, this.#status, this.#kept, this.#more);
   #panel = new Panel({ name: 'unread', kind: 'list', title: ['Unread'], actions: [this.#readAll], content: [this.#body], onDismiss: () => this.#close() });
   #followSoon = paced(() => this.#follow());
 
@@ -93,6 +95,7 @@ export class UnreadPanel {
     part('unread-button').setAttribute('aria-expanded', 'false');
     this.forget(() => true);
     this.#keys.clear();
+    this.#kept.replaceChildren();
     this.#inbox = undefined;
   }
 
@@ -125,9 +128,17 @@ export class UnreadPanel {
     this.#inbox = { ...scan, changes };
   }
 
+  #showKept() {
+    const { channels, sidebar } = this.#parts;
+    this.#kept.replaceChildren(...sidebar.unreadIds.slice(0, GROUPS_MAX).map((channelId) =>
+      make('a', { class: 'hit', href: `#${encodeURIComponent(channelId)}` }, make('bdi', {}, labelOf({ ...channels.about(channelId), name: channels.nameOf(channelId) })))));
+  }
+
   async #follow() {
     if (!this.#panel.isOpen) return;
+    if (!tab.isConnected && this.#groups.length === 0) this.#showKept();
     const failure = await whenConnected(this.#status, () => this.#loadInbox()).then(() => '', describe);
+    this.#kept.replaceChildren();
     if (!this.#panel.isOpen) return;
     if (this.#groups.length === 0) this.#extend();
     this.#showRest();

@@ -37,6 +37,7 @@ const LABEL_EMOJI_MAX = 24;
 const KEEP_MS = 5 * 60000; // a stack closes after 55 minutes without a use
 const KEEP_CHECK_MS = 30000;
 const ACKNOWLEDGED_MS = 1000;
+const STILL_SENT = ' The form is sent: the app may still act on it after you close it.';
 
 /** @type {(element: HTMLElement, text: string) => void} */
 const setWords = (element, text) => element.replaceChildren(...wordNodes(text, { left: LABEL_EMOJI_MAX }));
@@ -173,7 +174,7 @@ export class Modal {
   #showProgress() {
     const { state = 'answered', error, isSubmission } = this.#attempt ?? {};
     this.#status.dataset.state = state;
-    setText(this.#status, progressOf({ state, error, botId: this.#options.botId }));
+    setText(this.#status, progressOf({ state, error, botId: this.#options.botId }) + (isSubmission && state === 'silent' ? STILL_SENT : ''));
     this.#submit.ariaDisabled = isSubmission && (state === 'sending' || state === 'waiting') ? 'true' : null;
   }
 

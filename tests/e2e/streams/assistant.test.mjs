@@ -45,6 +45,10 @@ test('a question opens its thread, where the answer grows through a reload and a
   link.isDown = true;
   await Promise.all(link.sockets.map((socket) => socket.close()));
   await append(' again');
+  const wide = page.viewportSize();
+  await page.setViewportSize({ width: 390, height: 664 });
+  await see(page, '#thread-panel .banner', 'The connection is lost');
+  await page.setViewportSize(wide);
   link.isDown = false;
   await see(page, '#thread .stream', /It is out of paper again$/);
   await app.call('StopStream', { ...answer, text: '.', chunks: JSON.stringify([task('Read its log', 'error')]), layout: JSON.stringify({ blocks: [section('Did that help?')] }) });
