@@ -1,4 +1,5 @@
 // The panel that lists the drafts. One whose conversation is gone shows its whole text, to be read and copied.
+import { withNames } from '../compose/named_text.js';
 import { copiesOf } from '../compose/unsent_files.js';
 import { plainName } from '../files/file_words.js';
 import { saveCopy } from '../files/upload_row.js';
@@ -10,9 +11,7 @@ import { readLinked } from '../messages/link_previews.js';
 import { copyBy } from '../messages/message_actions.js';
 import { threadHash } from '../messages/message_rows.js';
 import { attributedWords } from '../messages/message_view.js';
-import { withoutCode } from '../markup/typed.js';
 import { directory } from '../people/directory.js';
-import { mentionText } from '../people/names.js';
 import { isProvisional } from '../people/new_directs.js';
 import { isTransient } from '../store/actions.js';
 import { afterChange } from '../store/effects.js';
@@ -23,16 +22,6 @@ import { tab } from '../store/state.js';
 
 const STEP = 50; // rows
 const UNDO_MAX = 20;
-const NAMES_MAX = 16; // of one draft
-
-/** @param {string} text */
-function withNames(text) {
-  const mentions = [...withoutCode(text).matchAll(/(?<![\p{L}\p{N}\\/])[@＠]([a-z](?:[\w-]*[a-z\d])?)(?![\p{L}\p{N}/]|\.\p{L})/gu)];
-  return mentions.slice(0, NAMES_MAX).reduceRight((done, { index, 0: typed, 1: userId }) => {
-    const name = mentionText(userId); // loads the account
-    return directory.account(userId) ? done.slice(0, index) + name + done.slice(index + typed.length) : done;
-  }, text);
-}
 
 /** @param {Draft} draft */
 const keyOf = ({ channelId, thread, edit }) => `${channelId} ${thread} ${edit?.sequence ?? 0}`;

@@ -135,6 +135,10 @@ export class Timeline extends EventTarget {
     for (const type of ['wheel', 'pointerdown', 'keydown']) this.#region.addEventListener(type, () => { this.#scrolls += 1; }, { passive: true });
     new ResizeObserver(settle).observe(this.#region);
     new ResizeObserver(settle).observe(byId('outbox'));
+    // A name that arrives may wrap a row. A long text that is unfolded must stay in view.
+    new ResizeObserver(() => {
+      if (this.#isAtBottom && this.#distanceToBottom >= 1 && this.#distanceToBottom < this.#region.clientHeight) settle();
+    }).observe(byId('messages'));
     new MutationObserver(settle).observe(byId('conversation'), { attributeFilter: ['inert'] });
     this.#jump.addEventListener('click', () => this.showLatest());
     byId('timeline-retry').addEventListener('click', () => {

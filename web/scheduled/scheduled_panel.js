@@ -1,4 +1,5 @@
 // The panel that lists scheduled messages and reminders. A cancelled one stays in it, to be brought back.
+import { withNames } from '../compose/named_text.js';
 import { plainName } from '../files/file_words.js';
 import { confirmed } from '../lib/confirm.js';
 import { WAITING } from '../lib/connection.js';
@@ -109,7 +110,7 @@ export class ScheduledPanel {
     const edges = new Map([...this.#rows.values()].map((row) => [row, edgeOf(row)]));
     this.#rows = new Map(items.map((item) => {
       const name = item.isReminder ? 'Reminder' : channels.nameOf(item.message.channelId);
-      const look = JSON.stringify([item.id, item.message.channelId, name, noteOf(item)]);
+      const look = JSON.stringify([item.id, item.message.channelId, name, noteOf(item), withNames(excerptOf(item.text, EXCERPT_MAX))]);
       return [look, this.#rows.get(look) ?? this.#rowOf(item, name)];
     }));
     const [rows, hadFocus] = [[...this.#rows.values()], this.#list.contains(document.activeElement)];
@@ -140,7 +141,7 @@ export class ScheduledPanel {
     const card = make(hasPlace ? 'a' : 'div', { class: 'hit', href: hasPlace ? href : null, draggable: 'false' },
       make('span', { class: 'hit-place' }, make('span', { class: 'hit-channel' }, isReminder ? icon('clock') : signOf(), make('bdi', {}, name)), ' ', inThread ? 'In a thread' : ''), ' ',
       make('time', { datetime: new Date(item.unixMs).toISOString() }, fullText(item.unixMs)), ' ',
-      make('span', { class: 'hit-text', dir: 'auto' }, ...withCustomEmoji(excerptOf(text, EXCERPT_MAX))),
+      make('span', { class: 'hit-text', dir: 'auto' }, ...withCustomEmoji(withNames(excerptOf(text, EXCERPT_MAX)))),
       ...item.files.map((file) => make('span', { class: 'hit-file' }, icon('attach', 'File'), make('bdi', {}, plainName(file.name)))), ' ',
       noteOf(item) && make('span', { class: 'draft-context' }, noteOf(item)));
     const copy = button('Copy text', () => copyBy(copy, toTyped(text)), 'text-button');

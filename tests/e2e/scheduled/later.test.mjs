@@ -18,6 +18,7 @@ async function enter(page, text, ...buttons) {
 }
 
 test('a reply with a file is scheduled, and another device edits, cancels, restores and sends it', async () => {
+  await scene.bob.call('SetProfile', { displayName: 'Robert' }, RETRY);
   await scene.bob.send({ channelId: 'general', text: 'the numbers?' });
   const laptop = await scene.open(scene.ann, '#general', { viewport: LAPTOP });
   const phone = await scene.open(scene.ann, '#general/1/thread', { viewport: PHONE, hasTouch: true, isMobile: true });
@@ -35,7 +36,7 @@ test('a reply with a file is scheduled, and another device edits, cancels, resto
   await press(laptop, 'Edit or reschedule');
   await laptop.fill('#schedule-text', 'for @bob <b>');
   await press(laptop, 'Save');
-  await see(laptop, '#scheduled-list', '<b>');
+  await see(laptop, '#scheduled-list', 'for @Robert <b>');
   await press(laptop, 'Cancel', '#scheduled-list');
   await gone(phone, '#scheduled-hint');
   await laptop.getByRole('button', { name: 'Undo' }).dispatchEvent('click', { detail: 2 });

@@ -171,6 +171,9 @@ test('an undo without a connection loses nothing', async () => {
   isCut = true;
   await link.close();
   await see(laptop, '#banner');
+  await laptop.click('#unread-button');
+  await see(laptop, '#unread-kept a', '#c06');
+  await laptop.click('#unread-close');
   await readAll(laptop);
   await laptop.locator('#inbox-count').waitFor({ state: 'hidden' });
   await press(laptop, 'Undo');
@@ -190,6 +193,18 @@ test('an old message has a date on the screen, also within a long run of one aut
   for (const [address, frame] of [['c29/60', '.timeline-frame'], ['c29/1/thread/160', '#thread-panel']]) {
     await go(phone, address);
     await phone.locator(`${frame} .top-day[data-day*=" "]`).waitFor({ state: 'attached' });
+  }
+});
+
+test('the newest line stays in view when an earlier row grows', async () => {
+  await fill('c09', 40);
+  await ann.call('MarkRead', { channelId: 'c09', sequence: 40 });
+  await go(laptop, 'c09');
+  await see(laptop, '#messages', 'filler 39');
+  const isAtEnd = () => document.querySelector('#messages > :last-child').getBoundingClientRect().bottom <= document.getElementById('timeline').getBoundingClientRect().bottom;
+  for (const height of [60, 120, 180]) {
+    await laptop.locator('#messages .text').nth(-2).evaluate((text, px) => { text.style.height = `${px}px`; }, height);
+    await laptop.waitForFunction(isAtEnd);
   }
 });
 
