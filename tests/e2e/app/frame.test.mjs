@@ -273,12 +273,13 @@ test('a login screen has nothing private behind it, and tells a refused token fr
 test('without a service worker, a page that nobody touches loads its dialogs while its node is up', async () => {
   const context = await browser.newContext({ storageState: await page.context().storageState() });
   await context.addInitScript(() => { delete Navigator.prototype.serviceWorker; }); // as over plain http
+  const loaded = [];
+  context.on('response', (response) => loaded.push(response.url()));
   await context.clock.install();
   const tab = await visit(browser, `${team.url}#general`, { context });
   await waitForText(tab, 'muted');
-  const loaded = Promise.all(['js', 'css'].map((ending) => tab.waitForResponse(`**/thread_panel.${ending}`)));
   await context.clock.fastForward('00:10');
-  await loaded;
+  await until('the parts', () => ['js', 'css'].every((ending) => loaded.some((url) => url.endsWith(`/parts.${ending}`))));
   await context.close();
 });
 
