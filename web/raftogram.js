@@ -1093,6 +1093,11 @@ export class Client {
   }
 
   #greeted(hello) {
+    // A restored or wiped node has no id before its first election. It may become another cluster.
+    if (this.#clusterId && hello.clusterId === '') {
+      this.#lost({ avoid: true });
+      return;
+    }
     this.#hello = hello;
     this.#openedAt = now();
     this.#dialMs = this.#openedAt - this.#dialedAt;

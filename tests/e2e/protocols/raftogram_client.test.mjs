@@ -383,6 +383,17 @@ test('a send that pauses between two tries is not made on another cluster', asyn
   assert.equal(network.last.calls('SendMessage').length, 0);
 });
 
+test('a restored node that has no cluster id yet gets nothing that was meant for the old cluster', async () => {
+  const { network, client } = await opened();
+  network.hello.clusterId = '';
+  network.last.drop();
+  const deletion = client.send({ channelId: 'general', kind: 'DELETE', targetSequence: 7 });
+  await until('its next step', () => network.sockets.length > 2 || network.last.sent.length > 0);
+  assert.deepEqual(network.sockets.flatMap(({ sent }) => sent), []);
+  network.hello.clusterId = 'c2';
+  await assert.rejects(deletion, { reason: 'CLUSTER_CHANGED' });
+});
+
 test('a remembered cluster id is compared with the first hello', async () => {
   const { client } = setup('ws://a/ws', { clusterId: 'c0' });
   const change = await new Promise((done) => { client.on('clusterChanged', done); });
