@@ -183,7 +183,7 @@ static void put_readers(struct step *step, const struct attended *at)
     free(readers);
 }
 
-/* Slack apps keep a list of their channels, so they must learn the new id first. */
+/* Slack apps keep a list of their channels, so they need the new id. */
 static void note_stayers(const struct step *step, const struct attended *at)
 {
     for (size_t i = 0; i < step->entry_count; i++) {
