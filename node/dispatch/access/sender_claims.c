@@ -27,6 +27,16 @@ bool sender_has_no_channel(struct dispatch *dispatch, struct principal *sender,
     return rc == ERR_NOT_FOUND;
 }
 
+/* A new leader may not yet have applied what its predecessor has acknowledged. Until then it leaves
+ * membership to apply. */
+static bool is_current_leader(struct dispatch *dispatch)
+{
+    struct node_status node;
+    node_get_status(dispatch->node, &node);
+    return node.raft.role == RAFT_LEADER && node.raft.is_ready &&
+           node.applied_index >= node.raft.commit_index;
+}
+
 /* ---- the node that has the caller ---- */
 
 void work_name_sender(const struct work *work, struct command *command)
@@ -40,9 +50,7 @@ void work_name_sender(const struct work *work, struct command *command)
 /* A follower leaves it to the leader: waiting here would let the caller's next command overtake. */
 static bool may_know_members(const struct work *work)
 {
-    struct node_status node;
-    node_get_status(work->dispatch->node, &node);
-    return work->tries > 0 || node.raft.role == RAFT_LEADER;
+    return work->tries > 0 || is_current_leader(work->dispatch);
 }
 
 static bool may_be_private(const struct work *work, struct bytes id)
@@ -82,7 +90,8 @@ static struct claims gather(struct work *work, struct access_view *view,
     work->is_privileged |= claims.may_be_private && (claims.grants & GRANTS_OF_OUTSIDERS) != 0;
     work->is_stranger =
         work->is_stranger ||
-        (sender_has_no_channel(work->dispatch, caller, claims) && may_know_members(work));
+        (sender_has_no_channel(work->dispatch, caller, claims) && may_know_members(work) &&
+         sender_has_no_channel(work->dispatch, caller, claims)); /* it may just have caught up */
     return claims;
 }
 
@@ -166,7 +175,8 @@ enum node_outcome leader_check_claims(const struct leader_check *leader, struct 
     const uint32_t lacking = (claims.grants | needed) &
                              ~channel_access_grants(leader->rules, leader->principal, channel_id);
     if ((lacking & GRANTS_OF_OUTSIDERS) != 0 ||
-        sender_has_no_channel(leader->dispatch, leader->principal, claims)) {
+        (sender_has_no_channel(leader->dispatch, leader->principal, claims) &&
+         is_current_leader(leader->dispatch))) {
         return NODE_FORBIDDEN;
     }
     if (claims.is_not_public) {

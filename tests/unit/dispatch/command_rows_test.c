@@ -111,6 +111,28 @@ static void test_no_kind_passes_without_a_permission(void **state)
     }
 }
 
+static enum node_outcome forward_as_outsider(struct testing *testing, bool is_ready,
+                                             uint64_t applied_index)
+{
+    const struct command send = {.kind = COMMAND_SEND_MESSAGE,
+                                 .channel_id = bytes_of_text("pv0123456789abcdef0123456789abcdef"),
+                                 .reach = REACH_PRIVATE | REACH_NOT_PUBLIC};
+    pthread_mutex_lock(&node_status_lock);
+    testing->node.status.raft.role = RAFT_LEADER;
+    testing->node.status.raft.is_ready = is_ready;
+    testing->node.status.raft.commit_index = 9;
+    testing->node.status.applied_index = applied_index;
+    pthread_mutex_unlock(&node_status_lock);
+    return forward(testing, "none", "SendMessage", send);
+}
+
+static void test_a_new_leader_that_is_behind_leaves_membership_to_apply(void **state)
+{
+    assert_int_equal(forward_as_outsider(*state, false, 9), NODE_OK);
+    assert_int_equal(forward_as_outsider(*state, true, 3), NODE_OK);
+    assert_int_equal(forward_as_outsider(*state, true, 9), NODE_FORBIDDEN);
+}
+
 static void test_a_method_of_accounts_covers_only_its_own_kinds(void **state)
 {
     assert_int_equal(forward(*state, "all", "ImportChannel", on_channel(COMMAND_IMPORT_CHANNEL)),
@@ -183,6 +205,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_forwarded_kind_without_a_rule_is_refused),
         cmocka_unit_test(test_no_kind_passes_without_a_permission),
+        cmocka_unit_test(test_a_new_leader_that_is_behind_leaves_membership_to_apply),
         cmocka_unit_test(test_a_method_of_accounts_covers_only_its_own_kinds),
         cmocka_unit_test(test_the_upload_of_an_import_is_checked_as_an_import),
         cmocka_unit_test(test_a_follower_cannot_avoid_an_event_by_naming_another_method),
