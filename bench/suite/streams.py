@@ -5,7 +5,6 @@ import asyncio
 import concurrent.futures
 import contextlib
 import json
-import os
 import secrets
 import time
 from collections.abc import Callable
@@ -15,7 +14,6 @@ import goals
 from account_clients import Connection, connect
 from clusters import Failure
 from connection_clients import Result
-from fairness_floods import NICENESS
 from goals import Amount, Comparison
 from plain_clients import Client, Service, running
 from scheduled import ACCOUNTS, p99_ms
@@ -71,7 +69,7 @@ async def stream(bot: Connection, reader: Connection, channel: str, pace: float)
 
 
 def stream_all(addresses: tuple[str, str], token: str, readers: dict[str, str], pace: float) -> list[float]:
-    """It has a process of its own, at a low priority, so that it does not delay the measured sender."""
+    """It has a process of its own, so that it does not delay the measured sender."""
     async def one(number: int, channel: str) -> list[float]:
         await asyncio.sleep(number * 11 * pace / len(readers))
         async with connect(addresses[0], f"xoxb-{token}") as bot, connect(addresses[1], readers[channel]) as reader:
@@ -80,7 +78,6 @@ def stream_all(addresses: tuple[str, str], token: str, readers: dict[str, str], 
     async def together() -> list[float]:
         return [delay for delays in await asyncio.gather(*map(one, range(len(readers)), readers)) for delay in delays]
 
-    os.nice(NICENESS)
     return asyncio.run(together())
 
 
