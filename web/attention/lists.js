@@ -82,6 +82,15 @@ function withOverrides(stored) {
   return item;
 }
 
+/**
+ * Whether the channel's mark could also pass what the user has not seen. The inbox may be ahead of the channel's count.
+ * @type {(attention: Attention, channelId: string, sequence: string) => boolean}
+ */
+function mayPassUnseen({ parts: { channels } }, channelId, sequence) {
+  const channel = channels.get(channelId);
+  return channel?.unread > 1 || (channels.isListed(channelId) && !(channel?.marks?.last >= Number(sequence)));
+}
+
 /** @param {number} count */
 const newReplies = (count) => plural(count, 'new reply', 'new replies');
 
@@ -102,8 +111,7 @@ function inboxItem(attention, card, counts) {
   async function read() {
     const isStored = (await Promise.all(marksOf(card).map((mark) => {
       if ('rootSequence' in mark) overrides.readThread(channelId, Number(sequence), Number(mark.sequence));
-      // The channel's mark would also pass what the user has not seen.
-      else if (attention.parts.channels.get(channelId)?.unread > 1) return open(unread[unread.length - 1]) ?? tab.isConnected;
+      else if (mayPassUnseen(attention, channelId, sequence)) return open(unread[unread.length - 1]) ?? tab.isConnected;
       return markRead(mark);
     }))).every(Boolean);
     unread.filter((item) => overrides.isMarked(itemOf(item))).forEach(open);
