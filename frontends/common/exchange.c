@@ -11,6 +11,7 @@ struct attempt {
     struct client_call call; /* first */
     struct exchange *exchange;
     struct buf response;
+    bool is_page;
 };
 
 bool client_has_reason(const struct dispatch_status *status, const char *reason)
@@ -106,11 +107,13 @@ static void conclude(struct exchange *exchange)
 
 static size_t encode_response(struct client_call *call)
 {
-    struct buf *packed = &CONTAINER_OF(call, struct attempt, call)->response;
+    struct attempt *attempt = CONTAINER_OF(call, struct attempt, call);
+    struct buf *packed = &attempt->response;
     if (call->dispatch.response != NULL) {
         pack(call->dispatch.response, packed);
     }
-    return packed->capacity;
+    /* A page is unpacked and copied later, when it can no longer be refused. */
+    return attempt->is_page ? 3 * packed->size : packed->capacity;
 }
 
 static void finish_call(struct client_call *call)
@@ -148,6 +151,7 @@ static bool submit(struct exchange *exchange)
         return false;
     }
     CONTAINER_OF(call, struct attempt, call)->exchange = exchange;
+    CONTAINER_OF(call, struct attempt, call)->is_page = exchange->holds_pages;
     call->dispatch.connection = session;
     call->dispatch.reads_addressee = exchange->reads_addressee;
     call->dispatch.reads_here = exchange->reads_here;
