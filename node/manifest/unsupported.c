@@ -1,4 +1,5 @@
 /* Names the parts of a manifest that have no effect here. */
+#include "chat/app_features/features.h"
 #include "manifest/manifest_internal.h"
 
 #define NAME_BYTES_MAX 64
@@ -43,7 +44,7 @@ static const struct vocabulary {
     {"settings.event_subscriptions.bot_events",
      "app_home_opened,app_mention,assistant_thread_started,member_joined_channel,"
      "member_left_channel,message.channels,message.groups,message.im,message.mpim,reaction_added,"
-     "reaction_removed,channel_created,team_join,user_change"},
+     "reaction_removed," APP_OPTIONAL_EVENTS},
 };
 
 static const struct {

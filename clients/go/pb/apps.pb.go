@@ -215,7 +215,7 @@ type AppFeatures struct {
 	IsAssistant bool                   `protobuf:"varint,3,opt,name=is_assistant,json=isAssistant,proto3" json:"is_assistant,omitempty"` // a new message in its direct channel begins a thread
 	Description string                 `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"`
 	Prompts     []*SuggestedPrompt     `protobuf:"bytes,5,rep,name=prompts,proto3" json:"prompts,omitempty"` // of an assistant, for a thread that has none of its own
-	// Which of Slack's events "team_join", "user_change" and "channel_created" it gets in Socket Mode.
+	// Which of Slack's optional events it gets in Socket Mode, such as "team_join" and "channel_rename".
 	Events        []string `protobuf:"bytes,6,rep,name=events,proto3" json:"events,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

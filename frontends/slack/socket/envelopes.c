@@ -89,15 +89,24 @@ static json_t *member_json(const struct slack_batch *batch, const struct slack_e
                      slack_ts_of(0, event->entry).text);
 }
 
-static json_t *new_channel_json(const struct slack_batch *batch, const struct slack_event *event)
+static json_t *channel_json(const struct slack_batch *batch, const struct slack_event *event)
 {
     const char *name = batch->origin_name;
-    return json_pack("{s:s, s:{s:s, s:b, s:o, s:o, s:I, s:s}, s:s}", "type", "channel_created",
-                     "channel", "id", slack_channel_id(batch->channel).text, "is_channel", true,
-                     "name", slack_name_json(name), "name_normalized", slack_name_json(name),
-                     "created", (json_int_t)(event->entry->timestamp_unix_ms / 1000), "creator",
-                     slack_id('U', event->entry->author_id).text, "event_ts",
-                     slack_ts_of(0, event->entry).text);
+    const struct slack_id id = slack_channel_id(batch->channel);
+    const struct slack_id user = slack_id('U', event->entry->author_id);
+    const char *actor = event->entry->author_id[0] != '\0' ? user.text : NULL;
+    const bool is_new = strcmp(event->name, "channel_created") == 0;
+    json_t *json =
+        json_pack("{s:s, s:s}", "type", event->name, "event_ts", slack_ts_of(0, event->entry).text);
+    if (!is_new && strstr(event->name, "_rename") == NULL) {
+        return slack_merge(json, json_pack("{s:s, s:s*, s:s*}", "channel", id.text, "user", actor,
+                                           "actor_id", actor));
+    }
+    return slack_merge(json, json_pack("{s:{s:s, s:b, s:o, s:o, s:I, s:s*}}", "channel", "id",
+                                       id.text, "is_channel", true, "name", slack_name_json(name),
+                                       "name_normalized", slack_name_json(name), "created",
+                                       (json_int_t)(event->entry->timestamp_unix_ms / 1000),
+                                       "creator", is_new ? actor : NULL));
 }
 
 static json_t *account_json(const struct slack_event *event, json_t *user)
@@ -143,8 +152,8 @@ static json_t *event_json(const struct slack_batch *batch, const struct slack_ev
     if (event->type == SLACK_EVENT_JOINED || event->type == SLACK_EVENT_LEFT) {
         return member_json(batch, event);
     }
-    if (event->type == SLACK_EVENT_NEW_CHANNEL) {
-        return new_channel_json(batch, event);
+    if (event->type == SLACK_EVENT_CHANNEL) {
+        return channel_json(batch, event);
     }
     if (event->type == SLACK_EVENT_NEW_PERSON || event->type == SLACK_EVENT_ACCOUNT) {
         return account_json(event, message);

@@ -27,8 +27,12 @@ bool app_shortcut_next(struct bytes *list, struct app_shortcut *out)
 
 bool app_is_optional_event(const char *name)
 {
-    return strcmp(name, "team_join") == 0 || strcmp(name, "user_change") == 0 ||
-           strcmp(name, "channel_created") == 0;
+    for (const char *at = APP_OPTIONAL_EVENTS ","; *at != '\0'; at += strcspn(at, ",") + 1) {
+        if (bytes_equal((struct bytes){at, strcspn(at, ",")}, bytes_of_text(name))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool is_list(struct bytes list, size_t texts_per_item, size_t count_max)

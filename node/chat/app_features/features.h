@@ -6,7 +6,11 @@
 
 #define APP_SHORTCUTS_MAX 20
 #define APP_PROMPTS_MAX 4
-#define APP_EVENTS_MAX 3
+/* The events of Slack that an app gets only if it subscribes to them. */
+#define APP_OPTIONAL_EVENTS                                                                   \
+    "team_join,user_change,channel_created,channel_rename,channel_archive,channel_unarchive," \
+    "channel_deleted,group_rename,group_archive,group_unarchive"
+#define APP_EVENTS_MAX 10
 #define APP_FEATURES_BYTES_MAX 8192 /* of one app's texts, which is its share of ListApps */
 /* An app is told of so many openings of a tab by one person at once, then of one in each period. */
 #define APP_OPENINGS_BURST 30
@@ -33,7 +37,6 @@ struct app_shortcut {
 void app_shortcut_add(struct buf *list, const struct app_shortcut *shortcut);
 /* Takes the next one from the front of a list. Returns false at the end. */
 bool app_shortcut_next(struct bytes *list, struct app_shortcut *out);
-/* True for the events of Slack that an app gets only if it subscribes to them. */
 bool app_is_optional_event(const char *name);
 bool app_features_are_valid(const struct app_features *features);
 

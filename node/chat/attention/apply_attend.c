@@ -4,6 +4,7 @@
 #include "chat/attention/apply_shared.h"
 #include "chat/channels/apply_channels.h"
 #include "chat/guests/apply_guests.h"
+#include "chat/slack/members.h"
 
 #include <string.h>
 
@@ -65,6 +66,11 @@ static void archive(const struct step *step)
         CONVERSATION_IS_ARCHIVED | (is_by_manage ? CONVERSATION_IS_ARCHIVED_BY_MANAGE : 0);
     if ((step->flags & flags) == (step->command->setting != 0 ? flags : 0)) {
         apply_withdraw_admin_event(step->at.records->chat, step->command);
+    }
+    if (((step->flags & CONVERSATION_IS_ARCHIVED) != 0) != (step->command->setting != 0)) {
+        slack_note_channel_in(step->at.records, step->at.channel,
+                              step->command->setting != 0 ? SLACK_CHANGE_ARCHIVED
+                                                          : SLACK_CHANGE_UNARCHIVED);
     }
     set_flag(step, flags);
     step->at.channel->is_archive_known = false;

@@ -13,6 +13,7 @@
 #include "chat/make_private/apply_former_ids.h"
 #include "chat/messages/apply_kinds.h"
 #include "chat/messages/apply_message.h"
+#include "chat/slack/members.h"
 #include "chat/trash/apply_trashed.h"
 
 #include <stdio.h>
@@ -307,6 +308,10 @@ int apply_update_channel(struct chat *chat, const struct command *command,
     if (rc == 0 && command->name.size > 0) {
         rc = approve_name(chat, apply_life_of(channel), command, channel_id(channel), channel);
     }
+    if (rc == 0 && command->name.size > 0 &&
+        !bytes_equal(command->name, name_bytes(channel->name))) {
+        rc = slack_note_channel(chat, channel, SLACK_CHANGE_RENAMED);
+    }
     struct buf *conversation = &chat->applier.result;
     buf_reset(conversation);
     if (rc == 0 && atomic_load(&chat->has_conversations)) {
@@ -407,7 +412,10 @@ int apply_delete_channel(struct chat *chat, const struct command *command,
         out->outcome = COMMAND_CHANNEL_NOT_FOUND;
         return 0;
     }
-    return apply_remove_channel(chat, reached.channel);
+    if (!reached.channel->state.is_trashed) {
+        rc = slack_note_channel(chat, reached.channel, SLACK_CHANGE_DELETED);
+    }
+    return rc == 0 ? apply_remove_channel(chat, reached.channel) : rc;
 }
 
 int apply_trim_channels(struct chat *chat, const struct command *command)

@@ -1,4 +1,5 @@
 /* Appends to the list of members.h. */
+#include "chat/channels/apply_access.h"
 #include "chat/apply_record_access.h"
 #include "chat/slack/members.h"
 
@@ -43,7 +44,8 @@ static uint64_t take_number(struct record_access *records)
 static uint64_t append(struct record_access *records, struct slack_member_change change)
 {
     const struct applier *applier = &records->chat->applier;
-    if (applier->working.command_format < SLACK_MEMBERS_FORMAT || change.user_id.size == 0) {
+    if (applier->working.command_format < SLACK_MEMBERS_FORMAT ||
+        (change.user_id.size == 0 && change.kind <= SLACK_CHANGE_JOINED)) {
         return 0;
     }
     const uint64_t number = take_number(records);
@@ -95,6 +97,31 @@ void slack_note_new_channel(struct record_access *records, uint64_t life, struct
     const struct slack_member_change change = {
         .life = life, .stored_id = id, .user_id = creator_id, .kind = SLACK_CHANGE_NEW_CHANNEL};
     (void)append(records, change);
+}
+
+void slack_note_channel_in(struct record_access *records, const struct overlay_channel *channel,
+                           enum slack_change_kind kind)
+{
+    struct slack_member_change change = {
+        .life = apply_life_of(channel), .stored_id = channel_id(channel), .kind = kind};
+    struct account_token token;
+    if (records->chat->applier.working.command_format < SLACK_MEMBERS_FORMAT) {
+        return;
+    }
+    if (records_get_token(records, records->chat->applier.command->guard.token, &token)) {
+        change.user_id = token.owner;
+    }
+    (void)append(records, change);
+}
+
+int slack_note_channel(struct chat *chat, struct overlay_channel *channel,
+                       enum slack_change_kind kind)
+{
+    struct record_access records = {.chat = chat};
+    channel->pins++;
+    slack_note_channel_in(&records, channel, kind);
+    channel->pins--;
+    return records_finish(&records);
 }
 
 /* Apps greet a new person. So one who was imported is new only when they claim their account. */

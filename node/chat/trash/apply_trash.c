@@ -2,6 +2,7 @@
  * changes the channel last, so that an error leaves nothing behind. */
 #include "chat/trash/apply_trash.h"
 #include "chat/admin_events/admin_event.h"
+#include "chat/slack/members.h"
 
 #include "base/errors.h"
 #include "chat/attention/apply_shared.h"
@@ -42,6 +43,8 @@ static void end_default(struct record_access *records, const struct overlay_chan
 static void move(struct record_access *records, struct overlay_channel *channel, bool is_trashed)
 {
     records_note_new_owner(records, apply_life_of(channel)); /* hooks pause or resume alike */
+    slack_note_channel_in(records, channel,
+                          is_trashed ? SLACK_CHANGE_DELETED : SLACK_CHANGE_NEW_CHANNEL);
     if (records->rc == 0) {
         records_fail(records, apply_set_trashed(records->chat, channel, is_trashed));
     }

@@ -52,7 +52,7 @@ static const char *list_events(const Raftogram__V1__AppFeatures *given, struct b
 {
     for (size_t i = 0; i < given->n_events; i++) {
         if (i == APP_EVENTS_MAX || !app_is_optional_event(given->events[i])) {
-            return "events: at most three, of team_join, user_change and channel_created";
+            return "events: at most ten, of " APP_OPTIONAL_EVENTS;
         }
         account_list_add(out, bytes_of_text(given->events[i]));
     }

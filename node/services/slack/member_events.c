@@ -20,13 +20,26 @@ struct member_batch {
     char name[COMMAND_NAME_BYTES_MAX + 1];
 };
 
-static const enum slack_event_type event_types[] = {
-    [SLACK_CHANGE_LEFT] = SLACK_EVENT_LEFT,
-    [SLACK_CHANGE_JOINED] = SLACK_EVENT_JOINED,
-    [SLACK_CHANGE_NEW_CHANNEL] = SLACK_EVENT_NEW_CHANNEL,
-    [SLACK_CHANGE_NEW_PERSON] = SLACK_EVENT_NEW_PERSON,
-    [SLACK_CHANGE_ACCOUNT] = SLACK_EVENT_ACCOUNT,
+/* An event with a name needs a subscription. The second name is for a private channel. */
+static const struct {
+    enum slack_event_type type;
+    const char *names[2];
+} kinds[] = {
+    [SLACK_CHANGE_LEFT] = {.type = SLACK_EVENT_LEFT},
+    [SLACK_CHANGE_JOINED] = {.type = SLACK_EVENT_JOINED},
+    [SLACK_CHANGE_NEW_CHANNEL] = {SLACK_EVENT_CHANNEL, {"channel_created"}},
+    [SLACK_CHANGE_NEW_PERSON] = {SLACK_EVENT_NEW_PERSON, {"team_join"}},
+    [SLACK_CHANGE_ACCOUNT] = {SLACK_EVENT_ACCOUNT, {"user_change"}},
+    [SLACK_CHANGE_RENAMED] = {SLACK_EVENT_CHANNEL, {"channel_rename", "group_rename"}},
+    [SLACK_CHANGE_ARCHIVED] = {SLACK_EVENT_CHANNEL, {"channel_archive", "group_archive"}},
+    [SLACK_CHANGE_UNARCHIVED] = {SLACK_EVENT_CHANNEL, {"channel_unarchive", "group_unarchive"}},
+    [SLACK_CHANGE_DELETED] = {SLACK_EVENT_CHANNEL, {"channel_deleted"}},
 };
+
+static const char *name_of(const struct slack_member_change *change)
+{
+    return kinds[change->kind].names[conversation_is_marked(change->stored_id)];
+}
 
 /* Errors: ERR_NOT_FOUND (the bot is not in the channel, or was not yet), those of the store. */
 static int find_channel(struct reading *reading, const struct slack_member_change *change,
@@ -46,11 +59,17 @@ static int find_channel(struct reading *reading, const struct slack_member_chang
 }
 
 /* Errors: ERR_NOT_FOUND (the bot cannot see it, or it is no longer public), those of the store. */
-static int find_new_channel(struct reading *reading, const struct slack_member_change *change,
-                            char name[COMMAND_NAME_BYTES_MAX + 1])
+static int find_changed_channel(struct reading *reading, const struct slack_member_change *change,
+                                uint64_t number, char name[COMMAND_NAME_BYTES_MAX + 1])
 {
     struct chat *chat = bot_chat(reading->bot);
-    const int rc = moved_find_listed(chat, reading->lister, change->stored_id, &reading->channel);
+    if (change->kind == SLACK_CHANGE_DELETED) {
+        return channel_lister_sees_public(reading->lister, change->stored_id) ? 0 : ERR_NOT_FOUND;
+    }
+    const int rc =
+        conversation_is_marked(change->stored_id)
+            ? find_channel(reading, change, number)
+            : moved_find_listed(chat, reading->lister, change->stored_id, &reading->channel);
     if (rc != 0) {
         return rc;
     }
@@ -63,19 +82,17 @@ static int find_new_channel(struct reading *reading, const struct slack_member_c
 
 /* Hubot's adapter crashes on a user_change, which it does not subscribe to.
  * Errors: ERR_NOT_FOUND (the event needs a subscription that the bot lacks), those of the store. */
-static int check_subscription(const struct bot *bot, uint64_t kind)
+static int check_subscription(const struct bot *bot, const struct slack_member_change *change)
 {
-    static const char *const names[] = {[SLACK_CHANGE_NEW_CHANNEL] = "channel_created",
-                                        [SLACK_CHANGE_NEW_PERSON] = "team_join",
-                                        [SLACK_CHANGE_ACCOUNT] = "user_change"};
-    if (names[kind] == NULL) {
-        return 0;
+    const char *name = name_of(change);
+    if (name == NULL) {
+        return kinds[change->kind].names[0] == NULL ? 0 : ERR_NOT_FOUND;
     }
     struct buf memory = {0};
     struct app_features features;
     int rc =
         CHAT_FIND(bot_chat(bot), &memory, &features, app_features_record, bytes_of_text(bot->id));
-    if (rc == 0 && !account_list_has(features.events, bytes_of_text(names[kind]))) {
+    if (rc == 0 && !account_list_has(features.events, bytes_of_text(name))) {
         rc = ERR_NOT_FOUND;
     }
     buf_finish(&memory);
@@ -105,7 +122,8 @@ static struct slack_batch *create_batch(const struct slack_member_change *change
     made->batch.origin_name = memcpy(made->name, name, strlen(name) + 1);
     made->batch.bytes = sizeof(*made);
     made->batch.events[made->batch.count++] = (struct slack_event){
-        .type = event_types[change->kind],
+        .type = kinds[change->kind].type,
+        .name = name_of(change),
         .key = {.sequence = number, .lane = SLACK_LANE_MEMBERS},
         .attempt = attempt,
         .entry = &made->entry,
@@ -119,14 +137,14 @@ static int consider(struct reading *reading, struct slack_member_change change, 
                     uint32_t attempt, enum verdict *out)
 {
     const struct bot *bot = reading->bot;
-    int rc = check_subscription(bot, change.kind);
+    int rc = check_subscription(bot, &change);
     if (rc != 0) {
         return rc;
     }
     const bool is_own = bytes_equal(change.user_id, bytes_of_text(bot->id));
     char name[COMMAND_NAME_BYTES_MAX + 1] = "";
-    if (change.kind == SLACK_CHANGE_NEW_CHANNEL) {
-        rc = find_new_channel(reading, &change, name);
+    if (kinds[change.kind].type == SLACK_EVENT_CHANNEL) {
+        rc = find_changed_channel(reading, &change, number, name);
         if (rc != 0) {
             return rc;
         }
@@ -159,7 +177,7 @@ int reading_consider_member(struct reading *reading, uint64_t number, uint32_t a
         bytes_equal(change.user_id, bytes_of_text(reading->bot->id))) {
         change.kind = SLACK_CHANGE_JOINED;
     }
-    if (rc == 0 && change.kind <= SLACK_CHANGE_ACCOUNT &&
+    if (rc == 0 && change.kind <= SLACK_CHANGE_DELETED && change.kind != SLACK_CHANGE_MOVED &&
         change.time_ms >= reading->bot->first_ms) {
         rc = consider(reading, change, number, attempt, out);
     }

@@ -20,8 +20,8 @@ enum slack_event_type {
     /* Each of these five is alone in its batch. Its entry has only a time, and a user as author. */
     SLACK_EVENT_JOINED,
     SLACK_EVENT_LEFT,
-    SLACK_EVENT_NEW_CHANNEL, /* `origin_name` is its name */
-    SLACK_EVENT_NEW_PERSON,  /* of these two, the frontend checks that the bot may see the user */
+    SLACK_EVENT_CHANNEL,    /* `origin_name` is its name */
+    SLACK_EVENT_NEW_PERSON, /* of these two, the frontend checks that the bot may see the user */
     SLACK_EVENT_ACCOUNT,
     SLACK_EVENT_THREAD_START, /* only the frontend makes one, for `is_to_assistant` */
     SLACK_EVENT_COMMAND,
@@ -53,6 +53,7 @@ struct slack_event {
     /* Of both events about reactions. */
     struct bytes reaction;
     struct bytes reactor_id;
+    const char *name;       /* Slack's type of a SLACK_EVENT_CHANNEL */
     const char *inviter_id; /* of both events about members; empty: none */
 };
 

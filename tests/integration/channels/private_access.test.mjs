@@ -220,7 +220,7 @@ const SLACK_FROM_LIST = ['conversations.info', 'conversations.open', 'conversati
 const SLACK_OF_APP = ['chat.postEphemeral', 'files.completeUploadExternal', 'conversations.create', 'apps.connections.open'];
 const SOCKET_EVENTS = { MESSAGE: 'message', CHANGE: 'message_changed', DELETION: 'message_deleted', REACTION: 'reaction_added',
   REMOVED_REACTION: 'reaction_removed', MENTION: 'app_mention', JOINED: 'member_joined_channel', LEFT: 'member_left_channel',
-  NEW_CHANNEL: 'channel_created', NEW_PERSON: 'team_join', ACCOUNT: 'user_change',
+  CHANNEL: 'channel_created', NEW_PERSON: 'team_join', ACCOUNT: 'user_change',
   THREAD_START: null, // comes with a message, and only in the app's own direct channels
   COMMAND: 'slash_commands', PRESS: 'interactive', TYPED: 'interactive' };
 const SLACK_UNRELATED = 'api.test auth.test emoji.list team.info bots.info users.list users.info users.lookupByEmail views.open views.publish views.push views.update files.getUploadURLExternal'.split(' ');

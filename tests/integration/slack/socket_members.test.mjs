@@ -144,6 +144,29 @@ test('new people, changed accounts and new public channels are events for subscr
   assert.equal((await narrow.next('channel_created')).payload.event.channel.name, 'narrow');
 });
 
+test('renaming, archiving and deleting a channel are events for the subscribers that may see it', async (t) => {
+  const events = ['channel_created', 'channel_deleted', ...['rename', 'archive', 'unarchive'].flatMap((name) => [`channel_${name}`, `group_${name}`])];
+  for (const botId of ['karma', 'narrow']) await call('root', 'SetAppFeatures', { botId, features: { events } });
+  const [socket, narrow] = [await connect(t, 'karma'), await connect(t, 'narrow')];
+  const make = async (method, request) => (await call('root', method, request)).channel.channelId;
+  const [hidden, joined] = [await make('CreatePrivateChannel', { name: 'hidden' }), await make('CreatePrivateChannel', { name: 'joined', memberIds: ['karma'] })];
+  for (const channelId of [hidden, joined, await make('CreateChannel', { channelId: 'aging' })]) {
+    for (const name of ['later', 'later']) await call('root', 'UpdateChannel', { channelId, name: `${name}-${channelId.slice(0, 5)}` });
+    for (const isArchived of [true, true, false]) await call('root', 'ArchiveChannel', { channelId, isArchived });
+  }
+  const { event } = (await socket.next('channel_unarchive')).payload;
+  assert.deepEqual([event.channel, event.user], [slackId('C', 'aging'), slackId('U', 'root')]);
+  assert.equal((await socket.next('channel_rename')).payload.event.channel.name, 'later-aging');
+  for (const method of ['TrashChannel', 'DeleteChannel']) for (const channelId of [hidden, 'aging']) await call('root', method, { channelId });
+  await call('root', 'DeleteChannel', { channelId: 'narrow' });
+  const typesOf = async (each) => {
+    await each.next('channel_deleted', ({ payload }) => payload.event.channel === slackId('C', 'narrow'));
+    return each.envelopes.map(({ payload }) => payload.event.type).filter((type) => events.slice(1).includes(type)).join(' ');
+  };
+  assert.equal(await typesOf(socket), 'group_rename group_archive group_unarchive channel_rename channel_archive channel_unarchive channel_deleted channel_deleted');
+  assert.equal(await typesOf(narrow), 'channel_deleted');
+});
+
 test('a command goes to a live socket once, holds up no later one, and can be answered late', async (t) => {
   const slow = await connect(t, 'ship', { acks: never });
   const texts = Array.from({ length: 300 }, (_, i) => `${i}`);

@@ -75,7 +75,7 @@ class AppFeatures(_message.Message):
 
     @_builtins.property
     def events(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
-        """Which of Slack's events "team_join", "user_change" and "channel_created" it gets in Socket Mode."""
+        """Which of Slack's optional events it gets in Socket Mode, such as "team_join" and "channel_rename"."""
 
     def __init__(
         self,
