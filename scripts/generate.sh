@@ -33,4 +33,5 @@ do_generate() {
     ensure "${missing[@]}"
     use_generators
     python3 -B scripts/generate.py "$@"
+    node scripts/languages/generate.mjs "$@"
 }

@@ -403,6 +403,7 @@ export interface User {
   isEmailConfirmed?: boolean;
   /** Only from `GetUsers` with `withTimeZones`. */
   timeZone?: string;
+  language?: string;
   /** A guest uses only the channels that they are a member of. Absent on a node of an earlier release. */
   isGuest?: boolean;
   /** Filled like `roles`: when the guest's account is disabled; "0": never. */
@@ -596,7 +597,7 @@ export interface Methods {
     filter?: 'EVERYBODY' | 'GUESTS' | 'UNCLAIMED' | 'DISABLED' }, { users: Array<User>; hasMore: boolean }];
   CreateInvite: [{ roles?: ReadonlyArray<string>; maxUses?: number; ttlMs?: string | number; userId?: string;
     isGuest?: boolean; channelIds?: ReadonlyArray<string>; guestUntilUnixMs?: string | number; email?: string;
-    isMailed?: boolean }, { code: string; url: string; tokenId: string; expiresUnixMs: string }];
+    isMailed?: boolean; language?: string }, { code: string; url: string; tokenId: string; expiresUnixMs: string }];
   CreateBot: [{ userId?: string; displayName?: string; roles?: ReadonlyArray<string> }, { user: User }];
   SetRoles: [{ userId?: string; roles?: ReadonlyArray<string> }, { user: User }];
   SetDisabled: [{ userId?: string; isDisabled?: boolean }, { pausedHooks: Array<Hook>; hasMore: boolean }];
@@ -640,10 +641,11 @@ export interface Methods {
     invites: Array<{ tokenId: string; userId: string; email: string; isSent: boolean; isPending: boolean;
     isGuest: boolean }>; nextPageToken: string }];
   SetNotifications: [{ settings?: { isMailOff?: boolean; timeZone?: string; hours?: ReadonlyArray<{ weekday?: number;
-    fromMinute?: number; toMinute?: number }> } }, { settings: { isMailOff: boolean; timeZone: string;
-    hours: Array<{ weekday: number; fromMinute: number; toMinute: number }> } }];
+    fromMinute?: number; toMinute?: number }>; language?: string }; isLanguageSuggestion?: boolean },
+    { settings: { isMailOff: boolean; timeZone: string; hours: Array<{ weekday: number; fromMinute: number;
+    toMinute: number }>; language: string } }];
   GetNotifications: [Empty, { settings: { isMailOff: boolean; timeZone: string; hours: Array<{ weekday: number;
-    fromMinute: number; toMinute: number }> } }];
+    fromMinute: number; toMinute: number }>; language: string } }];
   StopMail: [{ code?: string }, Empty];
   BeginTotp: [{ password?: string }, { secret: string; uri: string }];
   ConfirmTotp: [{ code?: string }, { recoveryCodes: Array<string> }];

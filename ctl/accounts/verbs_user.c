@@ -72,6 +72,7 @@ static int create_invite(struct cluster *cluster, const struct arguments *argume
     request.ttl_ms = arguments->ttl_ms;
     request.user_id = field_of_text(user_id);
     request.email = field_of_text(arguments->email);
+    request.language = field_of_text(arguments->language);
     request.is_mailed = (arguments->options & OPTION(MAIL)) != 0;
     struct invited_channels channels;
     code = guests_fill_invite(arguments, &channels, &request);
@@ -164,6 +165,8 @@ const struct verb verb_invite = {
             "  -ttl D     lifetime: 15m, 8h, 30d (default 7d)\n"
             "  -email A   the account gets this address; the link has one use\n"
             "  -mail      mails the link to that address, or with -unclaimed to each person's\n"
+            "  -language TAG\n"
+            "             of that mail, such as de (default: defaults.language)\n"
             "  -unclaimed instead, prints CSV with a link for each person who was imported or\n"
             "             created, and has never logged in\n"
             "  -prefix P  with -unclaimed: only for those whose id or name begins with P\n"
@@ -181,7 +184,7 @@ const struct verb verb_invite = {
             "  raftogramctl invite -unclaimed -mail\n",
     .options = OPTION(ROLES) | OPTION(USES) | OPTION(TTL) | OPTION(UNCLAIMED) | OPTION(PREFIX) |
                OPTION(GUEST) | OPTION(CHANNELS) | OPTION(UNTIL) | OPTION(EMAIL) | OPTION(MAIL) |
-               OPTION(ALL),
+               OPTION(ALL) | OPTION(LANGUAGE),
     .exclusive = {OPTION(UNCLAIMED) | OPTION(ROLES), OPTION(UNCLAIMED) | OPTION(USES),
                   OPTION(UNCLAIMED) | OPTION(EMAIL)},
     .run = run_invite,

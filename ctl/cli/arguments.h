@@ -92,6 +92,7 @@ struct arguments {
     const char *query;           /* NULL: not given */
     const char *without;         /* NULL: not given */
     const char *channels;        /* with commas between them; NULL: not given */
+    const char *language;        /* NULL: not given */
     const char *email;           /* NULL: not given */
     const char *until;           /* NULL: not given */
     const char *code;            /* of a second factor; NULL: not given */

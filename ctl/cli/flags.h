@@ -102,6 +102,7 @@ enum flag_id {
     FLAG_ACTOR,
     FLAG_TARGET,
     FLAG_MANIFEST,
+    FLAG_LANGUAGE,
     FLAGS_COUNT,
 };
 /* An abbreviation that fits a flag before one of these never means a later one, so that new flags

@@ -13,6 +13,7 @@
 #include "init/init_record.h"
 #include "init/init_stage.h"
 #include "init/init_steps.h"
+#include "languages/languages.h"
 #include "verbs.h"
 
 #include <stdlib.h>
@@ -426,6 +427,25 @@ static int take_acme(struct init *init, const struct arguments *arguments)
     return code;
 }
 
+static int take_language(struct init *init, const struct arguments *arguments)
+{
+    const char *tag = arguments->language;
+    if ((arguments->options & (OPTION(RENEW) | OPTION(ADD_NODE))) != 0) {
+        complain(
+            "-language is for a new cluster; -add-node and -renew keep the cluster's settings");
+        return EXIT_USAGE;
+    }
+    init->cluster.language = language_find(bytes_of_text(tag));
+    if (init->cluster.language != NULL) {
+        return 0;
+    }
+    struct buf known = {0};
+    language_append_tags(&known);
+    complain("-language \"%s\" has no translation; use one of %s", tag, buf_text(&known));
+    buf_finish(&known);
+    return EXIT_USAGE;
+}
+
 static int read_directory(struct init *init)
 {
     int code = init_record_read_all(init->directory, &init->cluster);
@@ -493,6 +513,9 @@ static int prepare(struct init *init, const struct arguments *arguments)
     }
     if (code == 0) {
         code = take_acme(init, arguments);
+    }
+    if (code == 0 && arguments->language != NULL) {
+        code = take_language(init, arguments);
     }
     if (code == 0 && (arguments->options & (OPTION(RENEW) | OPTION(ADD_NODE))) != 0) {
         code = read_directory(init);
@@ -595,6 +618,7 @@ const struct verb verb_init = {
         "  -backup-region REGION     its region (default us-east-1)\n"
         "  -backup-key               encrypt them with a new key; keep a copy of it elsewhere\n"
         "\n"
+        "  -language TAG        of mail, push and search, such as de (default en)\n"
         "  -acme EMAIL          nodes order certificates that browsers trust, from Let's Encrypt,\n"
         "                       whose terms this accepts; HTTP is on port 443, challenges on 80\n"
         "  -domain NAME         the DNS name that all nodes share, and that links use\n"
@@ -615,7 +639,7 @@ const struct verb verb_init = {
                OPTION(DOMAIN) | OPTION(ACME_DIRECTORY) | OPTION(ACME_CA) | OPTION(ACME_PORT) |
                OPTION(ACME_EAB_KEY_ID) | OPTION(ACME_EAB_KEY_FILE) | OPTION(REPLICA) |
                OPTION(BACKUP_S3) | OPTION(BACKUP_CREDENTIALS) | OPTION(BACKUP_REGION) |
-               OPTION(BACKUP_KEY),
+               OPTION(BACKUP_KEY) | OPTION(LANGUAGE),
     .exclusive = {OPTION(RENEW) | OPTION(ADD_NODE), OPTION(RENEW) | OPTION(IN_PLACE),
                   OPTION(RENEW) | OPTION(SAN)},
     .is_local = true,

@@ -2,6 +2,9 @@
 #include "init/init_config.h"
 
 #include "init/init_acme.h"
+#include "languages/languages.h"
+
+#include <libstemmer.h>
 
 #include <string.h>
 #include <sys/socket.h>
@@ -116,6 +119,21 @@ static const struct init_host *contact_host(const struct init_cluster *cluster)
     return &cluster->nodes[0].host;
 }
 
+/* Teams write English beside their own language. Snowball has no stemmer for Japanese. */
+static void append_languages(const struct language *language, struct buf *out)
+{
+    buf_append_text(out, "search:\n  enabled: true\n");
+    if (language == NULL) {
+        return;
+    }
+    for (const char **name = sb_stemmer_list(); *name != NULL; name++) {
+        if (language != LANGUAGE_ENGLISH && strcmp(*name, language->english_name) == 0) {
+            buf_printf(out, "  languages: [%s, english]\n", *name);
+        }
+    }
+    buf_printf(out, "defaults:\n  language: %s\n", language->tag);
+}
+
 static void append_push(const struct init_cluster *cluster, struct buf *out)
 {
     if (cluster->acme.is_on) {
@@ -161,7 +179,8 @@ void init_config_append(const struct init_cluster *cluster, const struct init_no
         out, "files:\n  quota: 5GiB # of all uploads together; every node stores all of them\n");
     buf_append_text(out, "  quota_per_user: 1GiB\n");
     buf_append_text(out, "webhooks:\n  max_incoming_per_user: 500\n  max_outgoing_per_user: 100\n");
-    buf_append_text(out, "search:\n  enabled: true\nmcp:\n  enabled: true\n");
+    append_languages(cluster->language, out);
+    buf_append_text(out, "mcp:\n  enabled: true\n");
     buf_append_text(out, "slack:\n  enabled: true\n");
     append_push(cluster, out);
     buf_append_text(out, "tls:\n");

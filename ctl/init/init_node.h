@@ -58,6 +58,7 @@ struct init_cluster {
     struct init_host sans[INIT_SANS_MAX]; /* more names of every node, for clients */
     size_t san_count;
     struct init_acme acme;
+    const struct language *language; /* NULL: not given */
 };
 
 /* Returns NULL, or what is wrong with the host. */

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "cli/complain.h"
+#include "cli/field.h"
 #include "guests/guests.h"
 #include "mail/relay_calls.h"
 
@@ -254,6 +255,7 @@ static int attempt(struct run *run, struct invitee *person)
     Raftogram__V1__CreateInviteRequest request = RAFTOGRAM__V1__CREATE_INVITE_REQUEST__INIT;
     request.ttl_ms = run->arguments->ttl_ms;
     request.user_id = person->user->user_id;
+    request.language = field_of_text(run->arguments->language);
     request.is_mailed = run->is_mailing && person->user->email[0] != '\0';
     struct answer refusal = {0};
     struct cluster_call call = {

@@ -1,5 +1,5 @@
 file(GLOB SOURCES CONFIGURE_DEPENDS *.c connect/*.c events/*.c hooks/*.c)
-raftogram_module(frontend_http SOURCES ${SOURCES} DEPS frontend_ws frontend_common http1 dispatch json markup proto)
+raftogram_module(frontend_http SOURCES ${SOURCES} DEPS frontend_ws frontend_common http1 dispatch json languages markup proto)
 
 # A program of the build reads the descriptors of proto/. It writes /openapi.json, and a table of the
 # methods without side effects.

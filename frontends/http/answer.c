@@ -204,21 +204,3 @@ bool request_argument(const struct request *request, const char *name, char *out
     buf_finish(&text);
     return true;
 }
-
-void answer_notice(int status, const char *title, const char *html, struct answer *answer)
-{
-    answer->status = status;
-    answer->content_type = "text/html; charset=utf-8";
-    buf_append_text(&answer->fields,
-                    "content-security-policy: default-src 'none'; style-src 'unsafe-inline'; "
-                    "base-uri 'none'; form-action 'self'; frame-ancestors 'none'\r\n"
-                    "referrer-policy: no-referrer\r\n");
-    buf_printf(&answer->body,
-               "<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\">"
-               "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">"
-               "<meta name=\"color-scheme\" content=\"light dark\"><title>%s</title><style>"
-               "main{font:1rem/1.5 system-ui,sans-serif;max-width:28rem;margin:15vh auto;"
-               "padding:0 1rem}h1{font-size:1.4rem}button{font:inherit;padding:.5rem 1.25rem}"
-               "</style><main><h1>%s</h1>%s</main></html>\n",
-               title, title, html);
-}

@@ -164,8 +164,6 @@ void answer_drop(struct http_frontend *frontend, struct answer *answer);
 void answer_finish(struct answer *answer);
 /* Sets the body to an error as JSON: {"error": message}. */
 void answer_error(struct answer *answer, int status, const char *message);
-/* A small page for a person. Neither text is escaped. */
-void answer_notice(int status, const char *title, const char *html, struct answer *answer);
 
 /* Returns the answer's body. */
 struct bytes answer_content(const struct answer *answer);

@@ -1,6 +1,7 @@
 /* The unsubscribe link of a mail (RFC 8058). A POST is a StopMail. A GET only shows a button for
  * that, since scanners open links. */
 #include "http_internal.h"
+#include "notice_page.h"
 #include "raftogram/v1/accounts.pb-c.h"
 #include "services/notifications/notifications.h"
 
@@ -8,43 +9,39 @@
 
 /* Dispatch responds sooner, unless the node's thread hangs. */
 #define WAIT_NS (DISPATCH_DEADLINE_MAX_MS * NS_PER_MS + 2 * NS_PER_S)
-/* A form without an action posts to the page's own address, so the page never repeats the code. */
-#define BUTTON                                                                                \
-    "<form method=\"post\"><button name=\"List-Unsubscribe\" value=\"One-Click\">Unsubscribe" \
-    "</button></form>"
-#define SETTINGS "the notification settings of <a href=\"./\">the chat</a>"
 
 struct unsubscribe_call {
     struct client_call call; /* first */
     struct http1_responder responder;
     struct session *session;
+    const struct language *language;
     int code; /* of the status */
 };
 
-static void show_result(int code, struct answer *answer)
-{
-    if (code == DISPATCH_OK) {
-        answer_notice(
-            200, "You are unsubscribed",
-            "<p>You will get no more mail about missed messages. You can turn it on again "
-            "in " SETTINGS ".</p>",
-            answer);
-    } else if (code == DISPATCH_PERMISSION_DENIED || code == DISPATCH_FAILED_PRECONDITION) {
-        answer_notice(
-            403, "This link does not work",
-            "<p>It is incomplete or too old, or the account has another address now. You can turn "
-            "off mail in " SETTINGS ".</p>",
-            answer);
-    } else {
-        answer_notice(503, "Please try again",
-                      "<p>The server cannot save this right now.</p>" BUTTON, answer);
-    }
-}
+static const struct notice_page question = {
+    200, N_("Unsubscribe"), N_("Stop getting mail about messages that you miss?"), true};
+static const struct notice_page success = {
+    200, N_("You are unsubscribed"),
+    N_("You will get no more mail about missed messages. You can turn it on again in the "
+       "notification settings of the chat."),
+    false};
+static const struct notice_page refusal = {
+    403, N_("This link does not work"),
+    N_("It is incomplete or too old, or the account has another address now. You can turn off mail "
+       "in the notification settings of the chat."),
+    false};
+static const struct notice_page failure = {503, N_("Please try again"),
+                                           N_("The server cannot save this right now."), true};
 
 static void respond(struct unsubscribe_call *self, int code)
 {
     struct answer answer = {0};
-    show_result(code, &answer);
+    const bool is_refused =
+        code == DISPATCH_PERMISSION_DENIED || code == DISPATCH_FAILED_PRECONDITION;
+    notice_page_show(code == DISPATCH_OK ? &success
+                     : is_refused        ? &refusal
+                                         : &failure,
+                     self->language, &answer);
     session_answer(self->session, &answer);
 }
 
@@ -84,7 +81,8 @@ static ProtobufCMessage *make_message(const struct request *request)
     return &message->base;
 }
 
-static bool submit(const struct request *request, struct answer *answer)
+static bool submit(const struct request *request, const struct language *language,
+                   struct answer *answer)
 {
     static struct pool calls = POOL(struct unsubscribe_call);
     static const struct client_call_kind kind = {
@@ -96,11 +94,12 @@ static bool submit(const struct request *request, struct answer *answer)
                         : client_call_create(&session->client, &kind,
                                              dispatch_method(DISPATCH_STOP_MAIL), message, false);
     if (call == NULL) {
-        show_result(DISPATCH_UNAVAILABLE, answer);
+        notice_page_show(&failure, language, answer);
         return false;
     }
     struct unsubscribe_call *self = CONTAINER_OF(call, struct unsubscribe_call, call);
     self->session = session;
+    self->language = language;
     self->responder.late = on_late;
     call->dispatch.deadline_ns = session_now_ns(session) + DISPATCH_DEADLINE_MAX_MS * NS_PER_MS;
     dispatch_call_set_trace(&call->dispatch, request->head->traceparent);
@@ -111,12 +110,12 @@ static bool submit(const struct request *request, struct answer *answer)
 
 bool serve_unsubscribe(const struct request *request, struct answer *answer)
 {
+    const struct language *language = language_negotiate(request->head->accept_language);
     if (request->head->method == HTTP_METHOD_POST) {
-        return submit(request, answer);
+        return submit(request, language, answer);
     }
     if (request->head->method == HTTP_METHOD_GET || request->head->method == HTTP_METHOD_HEAD) {
-        answer_notice(200, "Unsubscribe",
-                      "<p>Stop getting mail about messages that you miss?</p>" BUTTON, answer);
+        notice_page_show(&question, language, answer);
     } else {
         answer_error(answer, 405, "only GET, HEAD and POST are served here");
         answer->allow = "GET, HEAD, POST";

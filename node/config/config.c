@@ -14,6 +14,7 @@
 #include "config/reader.h"
 #include "config/tables.h"
 #include "config/value.h"
+#include "languages/languages.h"
 
 #include <inttypes.h>
 #include <libstemmer.h>
@@ -153,6 +154,7 @@ static const struct config_key defaults_keys[] = {
     SECTION_AT("retention", offsetof(struct config, default_retention), retention_section, false),
     NUMBER("trash", struct config, trash_ns, CONFIG_DURATION, NS_PER_S, UINT64_MAX, CONFIG_RESTART,
            CONFIG_ALL),
+    TEXT(struct config, language, CONFIG_STRING, false, CONFIG_RELOAD, CONFIG_ALL),
 };
 static const struct config_section defaults_section = SECTION_OF(defaults_keys);
 
@@ -431,6 +433,7 @@ static void set_defaults(struct config *config)
     config->search.channel_count = 1;
     snprintf(config->search.languages[0], sizeof(config->search.languages[0]), "english");
     config->search.language_count = 1;
+    snprintf(config->language, sizeof(config->language), "en");
     config->webhooks.posts_per_second = 100;
     config->webhooks.burst = 1000;
     config_set_push_defaults(&config->push);
@@ -759,6 +762,20 @@ static int check_language(struct config_reader *reader, const char *language, si
     return rc;
 }
 
+static int check_default_language(struct config_reader *reader, const char *tag)
+{
+    if (language_is_tag(bytes_of_text(tag)) && language_find(bytes_of_text(tag)) != NULL) {
+        return 0;
+    }
+    struct buf known = {0};
+    language_append_tags(&known);
+    const int rc =
+        config_reader_fail(reader, config_reader_line(reader, tag), "defaults.language",
+                           "\"%s\" has no translation: use one of %s", tag, buf_text(&known));
+    buf_finish(&known);
+    return rc;
+}
+
 static int check_search(struct config_reader *reader, const struct config_search *search)
 {
     for (size_t i = 0; i < search->language_count; i++) {
@@ -830,6 +847,9 @@ static int check_config(struct config_reader *reader, struct config *config)
     }
     if (rc == 0) {
         rc = check_search(reader, &config->search);
+    }
+    if (rc == 0) {
+        rc = check_default_language(reader, config->language);
     }
     if (rc == 0) {
         rc = config_check_webhooks(reader, &config->webhooks);

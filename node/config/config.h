@@ -242,6 +242,7 @@ struct config {
     struct config_limits limits;
     struct config_retention default_retention;
     uint64_t trash_ns;
+    char language[CONFIG_LANGUAGE_BYTES_MAX + 1]; /* a tag */
     struct config_files files;
     struct config_search search;
     struct config_webhooks webhooks;

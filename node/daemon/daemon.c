@@ -23,6 +23,7 @@
 #include "services/hooks/hooks.h"
 #include "services/job_list.h"
 #include "services/keyring/keyring.h"
+#include "services/languages/languages.h"
 #include "services/notifications/notifications.h"
 #include "services/presence/presence.h"
 #include "services/previews/previews.h"
@@ -363,6 +364,7 @@ static int allow_targets(struct daemon *daemon, char *error, size_t error_size)
     }
     if (rc == 0) {
         dispatch_set_mail(daemon->dispatch, &mail);
+        dispatch_set_language(daemon->dispatch, daemon->config->language);
         daemon_publish_digests(daemon->dispatch, daemon->config, false);
     }
     return rc;

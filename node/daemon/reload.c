@@ -17,6 +17,7 @@
 #include "daemon/isolated.h"
 #include "provider/provider.h"
 #include "services/hooks/hooks.h"
+#include "services/languages/languages.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -256,6 +257,7 @@ static void commit(struct daemon *daemon, struct candidate *candidate)
     dispatch_set_hook_targets(daemon->dispatch, candidate->hook_targets);
     dispatch_set_push(daemon->dispatch, &candidate->push);
     dispatch_set_mail(daemon->dispatch, &candidate->mail);
+    dispatch_set_language(daemon->dispatch, candidate->config->language);
     if (candidate->s3_secrets != NULL) {
         s3_set_secrets(daemon->s3, candidate->s3_secrets);
     }

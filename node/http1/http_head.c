@@ -358,6 +358,7 @@ static bool note_field(struct bytes name, struct bytes value, struct http_head *
         {"connect-accept-encoding", offsetof(struct http_head, connect_accept_encoding)},
         {"connect-protocol-version", offsetof(struct http_head, connect_protocol_version)},
         {"connect-timeout-ms", offsetof(struct http_head, connect_timeout_ms)},
+        {"accept-language", offsetof(struct http_head, accept_language)},
         {"traceparent", offsetof(struct http_head, traceparent)},
         {"last-event-id", offsetof(struct http_head, last_event_id)},
         {"access-control-request-method",

@@ -53,6 +53,7 @@ struct http_head {
     struct bytes connect_accept_encoding;
     struct bytes connect_protocol_version;
     struct bytes connect_timeout_ms;
+    struct bytes accept_language;
     struct bytes traceparent;
     struct bytes last_event_id;
     struct bytes authorization;

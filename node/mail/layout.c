@@ -25,6 +25,7 @@ struct mail *mail_create(enum mail_lane lane, const char *purpose, struct bytes 
     if (mail == NULL) {
         return NULL;
     }
+    mail->language = LANGUAGE_ENGLISH;
     mail->lane = lane;
     mail->purpose = purpose;
     mail->deadline_ns = UINT64_MAX;
@@ -126,10 +127,19 @@ void mail_add_paragraph(struct mail *mail, const char *format, ...)
     free(text);
 }
 
+void mail_add_translated(struct mail *mail, const char *const *arguments)
+{
+    struct buf text = {0};
+    language_append(&text, mail->language, arguments);
+    mail_add_paragraph(mail, "%s", buf_text(&text));
+    mail->text.failed |= buf_failed(&text);
+    buf_finish(&text);
+}
+
 void mail_add_button(struct mail *mail, const char *label, const char *url)
 {
     add_markup(mail, "", "<p class=\"button\" style=\"margin:20px 0\">");
-    add_link(mail, bytes_of_text(label), url,
+    add_link(mail, bytes_of_text(language_text(mail->language, label)), url,
              "display:inline-block;padding:10px 18px;border-radius:6px;background:#1d5fc2;"
              "color:#ffffff;font-weight:600;text-decoration:none");
     add_markup(mail, "\r\n\r\n", "</p>\r\n");
@@ -159,27 +169,36 @@ void mail_add_section(struct mail *mail, struct bytes title, const char *url)
     add_markup(mail, "\r\n\r\n", "</h2>\r\n");
 }
 
+/* The mark keeps a name of the other direction from taking along what follows it. */
+static void end_author(struct mail *mail)
+{
+    add_markup(mail, "", mail->language->is_right_to_left ? "</b>&rlm;" : "</b>&lrm;");
+}
+
 void mail_add_context(struct mail *mail, struct bytes author, struct bytes text)
 {
     add_markup(mail, ">> ", "<p class=\"small\" style=\"" SMALL_STYLE "\"><b dir=\"auto\">");
     add_line(mail, author);
-    add_markup(mail, ": ", "</b>&lrm;: <i dir=\"auto\">");
+    end_author(mail);
+    add_markup(mail, ": ", ": <i dir=\"auto\">");
     add_line(mail, text);
     add_markup(mail, "\r\n\r\n", "</i></p>\r\n");
 }
 
-/* The mark keeps a right-to-left name from taking the time along. The bar
- * keeps a text from passing for the next author's line. */
+/* The bar keeps a text from passing for the next author's line. */
 void mail_add_quote(struct mail *mail, struct bytes author, const char *when, struct bytes text)
 {
     buf_printf(&mail->text, "[%s] ", when);
     add_markup(mail, "", "<div><b>");
     add_line(mail, author);
-    add_markup(mail, "", "</b>&lrm; <small class=\"small\" style=\"color:#59636e\">");
+    end_author(mail);
+    add_markup(mail, "", " <small class=\"small\" style=\"color:#59636e\">");
     append_escaped(&mail->html, bytes_of_text(when));
-    add_markup(mail, "",
-               "</small></div><div dir=\"auto\" style=\"margin:0 0 12px;padding-left:10px;"
-               "border-left:3px solid #d1d9e0;white-space:pre-wrap\">");
+    const char *side = mail->language->is_right_to_left ? "right" : "left";
+    buf_printf(&mail->html,
+               "</small></div><div dir=\"auto\" style=\"margin:0 0 12px;padding-%s:10px;"
+               "border-%s:3px solid #d1d9e0;white-space:pre-wrap\">",
+               side, side);
     add_quoted_lines(mail, text);
     add_markup(mail, "\r\n\r\n", "</div>\r\n");
 }
@@ -187,25 +206,28 @@ void mail_add_quote(struct mail *mail, struct bytes author, const char *when, st
 void mail_add_note(struct mail *mail, const char *text, const char *label, const char *url)
 {
     add_markup(mail, "", "<p class=\"small\" style=\"" SMALL_STYLE "\">");
-    add_line(mail, bytes_of_text(text));
+    add_line(mail, bytes_of_text(language_text(mail->language, text)));
     if (url != NULL) {
         add_markup(mail, " ", " ");
-        add_link(mail, bytes_of_text(label), url, LINK_STYLE);
+        add_link(mail, bytes_of_text(language_text(mail->language, label)), url, LINK_STYLE);
     }
     add_markup(mail, "\r\n\r\n", "</p>\r\n");
 }
 
 void layout_append_page(struct buf *out, const struct mail *mail)
 {
-    buf_append_text(out,
-                    "<!DOCTYPE html>\r\n<html lang=\"en\"><head><meta charset=\"utf-8\">"
-                    "<meta name=\"viewport\" content=\"width=device-width\">"
-                    "<meta name=\"color-scheme\" content=\"light dark\">\r\n"
-                    "<style>" OPTIONAL_STYLES "</style></head>\r\n"
-                    "<body style=\"margin:0;padding:16px;background:#f3f5f7\">"
-                    "<div style=\"max-width:560px;margin:0 auto;padding:24px 24px 12px;"
-                    "border-radius:8px;background:#ffffff;color:#1f2328;overflow-wrap:anywhere;"
-                    "font:15px/1.5 system-ui,'Segoe UI',Arial,sans-serif\">\r\n");
+    /* Webmail keeps only what is inside the body. */
+    const char *direction = mail->language->is_right_to_left ? " dir=\"rtl\"" : "";
+    buf_printf(out,
+               "<!DOCTYPE html>\r\n<html lang=\"%s\"%s><head><meta charset=\"utf-8\">"
+               "<meta name=\"viewport\" content=\"width=device-width\">"
+               "<meta name=\"color-scheme\" content=\"light dark\">\r\n"
+               "<style>" OPTIONAL_STYLES "</style></head>\r\n"
+               "<body style=\"margin:0;padding:16px;background:#f3f5f7\">"
+               "<div%s style=\"max-width:560px;margin:0 auto;padding:24px 24px 12px;"
+               "border-radius:8px;background:#ffffff;color:#1f2328;overflow-wrap:anywhere;"
+               "font:15px/1.5 system-ui,'Segoe UI',Arial,sans-serif\">\r\n",
+               mail->language->tag, direction, direction);
     buf_append(out, mail->html.data, mail->html.size);
     buf_append_text(out, "</div></body></html>\r\n");
     out->failed |= buf_failed(&mail->html);

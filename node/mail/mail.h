@@ -13,6 +13,7 @@
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/list.h"
+#include "languages/languages.h"
 
 #define MAIL_ADDRESS_BYTES_MAX 254
 #define MAIL_USER_ID_BYTES_MAX 32
@@ -51,9 +52,10 @@ enum mail_limit { MAIL_LIMIT_NONE, MAIL_LIMIT_CONNECTIONS, MAIL_LIMIT_RATE };
 
 struct mail {
     struct buf subject;
-    uint8_t id[MAIL_ID_BYTES]; /* in the Message-ID; random unless it is replaced */
-    uint32_t owner;            /* a hash of who has caused it: owners take turns */
-    uint64_t deadline_ns;      /* monotonic; UINT64_MAX: none */
+    const struct language *language; /* English, unless it is replaced before anything is added */
+    uint8_t id[MAIL_ID_BYTES];       /* in the Message-ID; random unless it is replaced */
+    uint32_t owner;                  /* a hash of who has caused it: owners take turns */
+    uint64_t deadline_ns;            /* monotonic; UINT64_MAX: none */
     /* Runs once, on a thread of the mailer, which then destroys the mail. May be NULL. */
     void (*done)(const struct mail *mail);
     /* Asked on that thread when the relay is ready for the contents. False withdraws the mail,
@@ -103,6 +105,10 @@ void mail_add_header(struct mail *mail, const char *name, const char *value);
 void mail_add_heading(struct mail *mail, struct bytes text);
 void mail_add_paragraph(struct mail *mail, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* A paragraph in the mail's language, as with TRANSLATE(). */
+#define MAIL_TRANSLATE(mail, ...) mail_add_translated(mail, LANGUAGE_ARGUMENTS(__VA_ARGS__))
+void mail_add_translated(struct mail *mail, const char *const *arguments);
+/* Translates the label. */
 void mail_add_button(struct mail *mail, const char *label, const char *url);
 /* A title, which links to `url`, for the quotes that follow. */
 void mail_add_section(struct mail *mail, struct bytes title, const char *url);
@@ -110,7 +116,7 @@ void mail_add_section(struct mail *mail, struct bytes title, const char *url);
 void mail_add_context(struct mail *mail, struct bytes author, struct bytes text);
 /* Somebody's text, which may be empty. */
 void mail_add_quote(struct mail *mail, struct bytes author, const char *when, struct bytes text);
-/* Small print, followed by a link unless `url` is NULL. */
+/* Small print, followed by a link unless `url` is NULL. Translates both texts. */
 void mail_add_note(struct mail *mail, const char *text, const char *label, const char *url);
 
 /* ---- a relay: the section `mail`, with its files read ---- */

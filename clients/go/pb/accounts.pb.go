@@ -164,7 +164,13 @@ type User struct {
 	// Types that are valid to be assigned to Zone:
 	//
 	//	*User_TimeZone
-	Zone          isUser_Zone `protobuf_oneof:"zone"`
+	Zone isUser_Zone `protobuf_oneof:"zone"`
+	// Likewise: the language of SetNotifications.
+	//
+	// Types that are valid to be assigned to Locale:
+	//
+	//	*User_Language
+	Locale        isUser_Locale `protobuf_oneof:"locale"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -350,6 +356,22 @@ func (x *User) GetTimeZone() string {
 	return ""
 }
 
+func (x *User) GetLocale() isUser_Locale {
+	if x != nil {
+		return x.Locale
+	}
+	return nil
+}
+
+func (x *User) GetLanguage() string {
+	if x != nil {
+		if x, ok := x.Locale.(*User_Language); ok {
+			return x.Language
+		}
+	}
+	return ""
+}
+
 type isUser_Claim interface {
 	isUser_Claim()
 }
@@ -369,6 +391,16 @@ type User_TimeZone struct {
 }
 
 func (*User_TimeZone) isUser_Zone() {}
+
+type isUser_Locale interface {
+	isUser_Locale()
+}
+
+type User_Language struct {
+	Language string `protobuf:"bytes,20,opt,name=language,proto3,oneof"`
+}
+
+func (*User_Language) isUser_Locale() {}
 
 type UserStatus struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1182,6 +1214,7 @@ type CreateInviteRequest struct {
 	GuestUntilUnixMs int64    `protobuf:"varint,7,opt,name=guest_until_unix_ms,json=guestUntilUnixMs,proto3" json:"guest_until_unix_ms,omitempty"` // with is_guest; 0: no end
 	Email            string   `protobuf:"bytes,8,opt,name=email,proto3" json:"email,omitempty"`                                                    // the invite then has one use, and gives the account this address
 	IsMailed         bool     `protobuf:"varint,9,opt,name=is_mailed,json=isMailed,proto3" json:"is_mailed,omitempty"`                             // mail the link to `email`, or with user_id to that account's address
+	Language         string   `protobuf:"bytes,10,opt,name=language,proto3" json:"language,omitempty"`                                             // of the mail, as a BCP 47 tag; empty: the account's, or else defaults.language
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1277,6 +1310,13 @@ func (x *CreateInviteRequest) GetIsMailed() bool {
 		return x.IsMailed
 	}
 	return false
+}
+
+func (x *CreateInviteRequest) GetLanguage() string {
+	if x != nil {
+		return x.Language
+	}
+	return ""
 }
 
 type CreateInviteResponse struct {
@@ -4535,10 +4575,12 @@ func (x *NotificationHours) GetToMinute() uint32 {
 }
 
 type NotificationSettings struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	IsMailOff     bool                   `protobuf:"varint,1,opt,name=is_mail_off,json=isMailOff,proto3" json:"is_mail_off,omitempty"` // no mail about missed messages
-	TimeZone      string                 `protobuf:"bytes,2,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`       // an IANA name, such as "Europe/Berlin"
-	Hours         []*NotificationHours   `protobuf:"bytes,3,rep,name=hours,proto3" json:"hours,omitempty"`                             // push, sound and mail happen only inside these; empty: always
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	IsMailOff bool                   `protobuf:"varint,1,opt,name=is_mail_off,json=isMailOff,proto3" json:"is_mail_off,omitempty"` // no mail about missed messages
+	TimeZone  string                 `protobuf:"bytes,2,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`       // an IANA name, such as "Europe/Berlin"
+	Hours     []*NotificationHours   `protobuf:"bytes,3,rep,name=hours,proto3" json:"hours,omitempty"`                             // push, sound and mail happen only inside these; empty: always
+	// A BCP 47 tag, such as "pt-BR", for the web UI, mail and push. Setting "" keeps it, and "und" clears it.
+	Language      string `protobuf:"bytes,4,opt,name=language,proto3" json:"language,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4594,11 +4636,20 @@ func (x *NotificationSettings) GetHours() []*NotificationHours {
 	return nil
 }
 
+func (x *NotificationSettings) GetLanguage() string {
+	if x != nil {
+		return x.Language
+	}
+	return ""
+}
+
 type SetNotificationsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Settings      *NotificationSettings  `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Settings *NotificationSettings  `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
+	// Stores only the language, and only if the account has none and the cluster uses command format 12.
+	IsLanguageSuggestion bool `protobuf:"varint,2,opt,name=is_language_suggestion,json=isLanguageSuggestion,proto3" json:"is_language_suggestion,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *SetNotificationsRequest) Reset() {
@@ -4636,6 +4687,13 @@ func (x *SetNotificationsRequest) GetSettings() *NotificationSettings {
 		return x.Settings
 	}
 	return nil
+}
+
+func (x *SetNotificationsRequest) GetIsLanguageSuggestion() bool {
+	if x != nil {
+		return x.IsLanguageSuggestion
+	}
+	return false
 }
 
 type GetNotificationsRequest struct {
@@ -5082,7 +5140,7 @@ var File_raftogram_v1_accounts_proto protoreflect.FileDescriptor
 
 const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\n" +
-	"\x1braftogram/v1/accounts.proto\x12\fraftogram.v1\x1a\x18raftogram/v1/hooks.proto\"\xa3\x05\n" +
+	"\x1braftogram/v1/accounts.proto\x12\fraftogram.v1\x1a\x18raftogram/v1/hooks.proto\"\xcb\x05\n" +
 	"\x04User\x12\x17\n" +
 	"\auser_id\x18\x01 \x01(\tR\x06userId\x12!\n" +
 	"\fdisplay_name\x18\x02 \x01(\tR\vdisplayName\x12\x15\n" +
@@ -5107,9 +5165,11 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\x11has_second_factor\x18\x10 \x01(\bR\x0fhasSecondFactor\x12.\n" +
 	"\x13needs_second_factor\x18\x11 \x01(\bR\x11needsSecondFactor\x12,\n" +
 	"\x12is_email_confirmed\x18\x12 \x01(\bR\x10isEmailConfirmed\x12\x1d\n" +
-	"\ttime_zone\x18\x13 \x01(\tH\x01R\btimeZoneB\a\n" +
+	"\ttime_zone\x18\x13 \x01(\tH\x01R\btimeZone\x12\x1c\n" +
+	"\blanguage\x18\x14 \x01(\tH\x02R\blanguageB\a\n" +
 	"\x05claimB\x06\n" +
-	"\x04zone\"_\n" +
+	"\x04zoneB\b\n" +
+	"\x06locale\"_\n" +
 	"\n" +
 	"UserStatus\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\"\n" +
@@ -5165,7 +5225,7 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\bDISABLED\x10\x03\"X\n" +
 	"\x11ListUsersResponse\x12(\n" +
 	"\x05users\x18\x01 \x03(\v2\x12.raftogram.v1.UserR\x05users\x12\x19\n" +
-	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"\x94\x02\n" +
+	"\bhas_more\x18\x02 \x01(\bR\ahasMore\"\xb0\x02\n" +
 	"\x13CreateInviteRequest\x12\x14\n" +
 	"\x05roles\x18\x01 \x03(\tR\x05roles\x12\x19\n" +
 	"\bmax_uses\x18\x02 \x01(\rR\amaxUses\x12\x15\n" +
@@ -5176,7 +5236,9 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"channelIds\x12-\n" +
 	"\x13guest_until_unix_ms\x18\a \x01(\x03R\x10guestUntilUnixMs\x12\x14\n" +
 	"\x05email\x18\b \x01(\tR\x05email\x12\x1b\n" +
-	"\tis_mailed\x18\t \x01(\bR\bisMailed\"\x7f\n" +
+	"\tis_mailed\x18\t \x01(\bR\bisMailed\x12\x1a\n" +
+	"\blanguage\x18\n" +
+	" \x01(\tR\blanguage\"\x7f\n" +
 	"\x14CreateInviteResponse\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x19\n" +
@@ -5382,13 +5444,15 @@ const file_raftogram_v1_accounts_proto_rawDesc = "" +
 	"\aweekday\x18\x01 \x01(\rR\aweekday\x12\x1f\n" +
 	"\vfrom_minute\x18\x02 \x01(\rR\n" +
 	"fromMinute\x12\x1b\n" +
-	"\tto_minute\x18\x03 \x01(\rR\btoMinute\"\x8a\x01\n" +
+	"\tto_minute\x18\x03 \x01(\rR\btoMinute\"\xa6\x01\n" +
 	"\x14NotificationSettings\x12\x1e\n" +
 	"\vis_mail_off\x18\x01 \x01(\bR\tisMailOff\x12\x1b\n" +
 	"\ttime_zone\x18\x02 \x01(\tR\btimeZone\x125\n" +
-	"\x05hours\x18\x03 \x03(\v2\x1f.raftogram.v1.NotificationHoursR\x05hours\"Y\n" +
+	"\x05hours\x18\x03 \x03(\v2\x1f.raftogram.v1.NotificationHoursR\x05hours\x12\x1a\n" +
+	"\blanguage\x18\x04 \x01(\tR\blanguage\"\x8f\x01\n" +
 	"\x17SetNotificationsRequest\x12>\n" +
-	"\bsettings\x18\x01 \x01(\v2\".raftogram.v1.NotificationSettingsR\bsettings\"\x19\n" +
+	"\bsettings\x18\x01 \x01(\v2\".raftogram.v1.NotificationSettingsR\bsettings\x124\n" +
+	"\x16is_language_suggestion\x18\x02 \x01(\bR\x14isLanguageSuggestion\"\x19\n" +
 	"\x17GetNotificationsRequest\"W\n" +
 	"\x15NotificationsResponse\x12>\n" +
 	"\bsettings\x18\x01 \x01(\v2\".raftogram.v1.NotificationSettingsR\bsettings\"%\n" +
@@ -5706,6 +5770,7 @@ func file_raftogram_v1_accounts_proto_init() {
 	file_raftogram_v1_accounts_proto_msgTypes[0].OneofWrappers = []any{
 		(*User_IsUnclaimed)(nil),
 		(*User_TimeZone)(nil),
+		(*User_Language)(nil),
 	}
 	file_raftogram_v1_accounts_proto_msgTypes[23].OneofWrappers = []any{
 		(*CreateTokenResponse_SlackApiUrl)(nil),

@@ -40,6 +40,23 @@ static int32_t find_offset(const Raftogram__V1__User *user, json_t *offsets)
     return offset_s;
 }
 
+/* Apps compare it with the locales that Slack has. */
+static const char *locale_of(const Raftogram__V1__User *user)
+{
+    static const char *const locales[] = {"en-US", "en-GB", "de-DE", "es-ES", "fr-FR", "it-IT",
+                                          "ja-JP", "ko-KR", "pt-BR", "zh-CN", "zh-TW"};
+    const char *tag =
+        user->locale_case == RAFTOGRAM__V1__USER__LOCALE_LANGUAGE ? user->language : locales[0];
+    const char *found = NULL;
+    for (size_t i = 0; i < sizeof(locales) / sizeof(locales[0]); i++) {
+        const bool is_related = strcspn(tag, "-") == 2 && strncasecmp(tag, locales[i], 2) == 0;
+        if (strcasecmp(tag, locales[i]) == 0 || (found == NULL && is_related)) {
+            found = locales[i];
+        }
+    }
+    return found != NULL ? found : tag;
+}
+
 static void describe(struct slack_call *call)
 {
     const Raftogram__V1__GetUsersResponse *found = call->exchange.response;
@@ -50,7 +67,7 @@ static void describe(struct slack_call *call)
         json_t *user =
             slack_user_json(found->users[i], find_offset(found->users[i], offsets), call->base_url);
         if (slack_flag(call, "include_locale", false)) {
-            user = slack_merge(user, json_pack("{ss}", "locale", "en-US"));
+            user = slack_merge(user, json_pack("{ss}", "locale", locale_of(found->users[i])));
         }
         (void)json_array_append_new(description->users, user);
     }

@@ -6,6 +6,7 @@
 #include "chat/attention/attention.h"
 
 #define NOTIFICATIONS_ZONE_BYTES_MAX 64
+#define NOTIFICATIONS_LANGUAGE_BYTES_MAX 64
 #define NOTIFICATIONS_HOURS_MAX 70
 #define NOTIFICATIONS_KEY_BYTES 32
 #define NOTIFICATIONS_REPORTED_MAX 1024 /* people in one NOTIFICATIONS_PROGRESS */
@@ -35,6 +36,11 @@ struct notification_settings {
 };
 RECORD_TYPE(notification_settings_record, struct notification_settings,
             const struct reader_key *reader);
+
+struct notification_language {
+    struct bytes tag;
+};
+RECORD_TYPE(language_record, struct notification_language, const struct reader_key *reader);
 
 /* The mail of one person. All are log times. */
 struct missed_mail {
@@ -91,5 +97,21 @@ void notifications_derive_secret(struct bytes key, const struct account *account
                                  uint8_t out[ACCOUNT_KEY_BYTES]);
 /* True if `proof` is that of the account's secret. `key` is empty if the cluster has none. */
 bool notifications_is_proof(struct bytes key, const struct account *account, struct bytes proof);
+
+/* ---- the value of a COMMAND_LANGUAGE: a NOTIFICATIONS_SET with a language ---- */
+
+#define COMMAND_LANGUAGE 63
+#define NOTIFICATIONS_LANGUAGE_FORMAT 12
+
+struct language_change {
+    struct notifications_change set;
+    struct bytes tag;       /* empty: clear it */
+    uint64_t is_suggestion; /* only the tag is stored, and only if the account has none */
+};
+/* Appends the whole command. */
+void language_encode_command(const struct language_change *change, struct buf *out);
+void language_change_encode(const struct language_change *change, struct buf *out);
+/* Errors: ERR_CORRUPT. */
+int language_change_decode(struct bytes value, struct language_change *out);
 
 #endif

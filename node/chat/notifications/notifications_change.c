@@ -111,6 +111,27 @@ int notifications_change_decode(struct bytes value, struct notifications_change 
     return rc == 0 && !has_fields(out) ? ERR_CORRUPT : rc;
 }
 
+static const struct record_field language_fields[] = {
+    RECORD_BYTES(language_change, set.user_id, ACCOUNT_ID_BYTES_MAX),
+    RECORD_NUMBER(language_change, set.is_mail_off),
+    RECORD_BYTES(language_change, set.time_zone, NOTIFICATIONS_ZONE_BYTES_MAX),
+    RECORD_BYTES(language_change, set.hours, NOTIFICATIONS_HOURS_BYTES_MAX),
+    RECORD_BYTES(language_change, tag, NOTIFICATIONS_LANGUAGE_BYTES_MAX),
+    RECORD_NUMBER(language_change, is_suggestion),
+};
+
+void language_change_encode(const struct language_change *change, struct buf *out)
+{
+    record_encode(language_fields, RECORD_COUNT(language_fields), change, out);
+}
+
+int language_change_decode(struct bytes value, struct language_change *out)
+{
+    out->set = (struct notifications_change){.operation = NOTIFICATIONS_SET};
+    const int rc = record_decode(language_fields, RECORD_COUNT(language_fields), value, out);
+    return rc == 0 && has_fields(&out->set) && bytes_is_utf8(out->tag) ? 0 : ERR_CORRUPT;
+}
+
 /* A truncated SHA-256 cannot be extended, so the key may simply come first. */
 void notifications_derive_secret(struct bytes key, const struct account *account,
                                  uint8_t out[ACCOUNT_KEY_BYTES])

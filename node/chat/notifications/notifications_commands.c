@@ -1,4 +1,4 @@
-/* The command of notifications, whose operations are in notifications.h. */
+/* The commands of notifications, whose operations are in notifications.h. */
 #include "chat/apply_record_access.h"
 #include "chat/command_type.h"
 #include "chat/notifications/notifications.h"
@@ -7,14 +7,19 @@
 
 #define CHANGE_BYTES_MAX (NOTIFICATIONS_PEOPLE_BYTES_MAX + 256)
 
+static bool has_account(struct record_access *records, struct bytes user_id)
+{
+    struct account account;
+    return records_get_account(records, user_id, &account) &&
+           (account.flags & ACCOUNT_IS_ERASED) == 0;
+}
+
 static enum command_outcome set(struct record_access *records,
                                 const struct notifications_change *change)
 {
     const struct reader_key reader = reader_key_of(change->user_id);
-    struct account account;
     struct notification_settings settings;
-    if (!records_get_account(records, change->user_id, &account) ||
-        (account.flags & ACCOUNT_IS_ERASED) != 0) {
+    if (!has_account(records, change->user_id)) {
         return COMMAND_ACCOUNT_CHANGED;
     }
     RECORDS_GET(records, &settings, notification_settings_record, &reader);
@@ -103,6 +108,47 @@ static void describe(const struct command *command, struct buf *out)
     command_describe_text(change.user_id, out);
 }
 
+static enum command_outcome set_language(struct record_access *records,
+                                         const struct language_change *change)
+{
+    const struct reader_key reader = reader_key_of(change->set.user_id);
+    struct notification_language language;
+    if (!has_account(records, change->set.user_id)) {
+        return COMMAND_ACCOUNT_CHANGED;
+    }
+    if (change->is_suggestion == 0 || !RECORDS_FIND(records, &language, language_record, &reader)) {
+        language.tag = change->tag;
+        RECORDS_PUT(records, language.tag.size > 0 ? &language : NULL, language_record, &reader);
+    }
+    return change->is_suggestion == 0 ? set(records, &change->set) : COMMAND_OK;
+}
+
+static int apply_language(struct chat *chat, const struct command *command,
+                          struct command_result *out)
+{
+    struct record_access records = {.chat = chat, .now_ms = (uint64_t)command->timestamp_ms};
+    struct language_change change;
+    out->outcome = language_change_decode(command->value, &change) == 0
+                       ? set_language(&records, &change)
+                       : COMMAND_REFUSED;
+    return records_finish(&records);
+}
+
+static struct command_footprint language_footprint(const struct command *command)
+{
+    (void)command;
+    return command_footprint_of(FOOTPRINT_GROWS, 2);
+}
+
+static void describe_language(const struct command *command, struct buf *out)
+{
+    struct language_change change;
+    if (language_change_decode(command->value, &change) == 0) {
+        buf_append_text(out, " user_id=");
+        command_describe_text(change.set.user_id, out);
+    }
+}
+
 const struct command_type notifications_commands[] = {
     {
         .number = COMMAND_NOTIFICATIONS,
@@ -113,6 +159,16 @@ const struct command_type notifications_commands[] = {
         .apply = apply,
         .footprint = footprint,
         .describe = describe,
+    },
+    {
+        .number = COMMAND_LANGUAGE,
+        .name = "language",
+        .format = NOTIFICATIONS_LANGUAGE_FORMAT,
+        .fields = {COMMAND_FIELD(value, NOTIFICATIONS_HOURS_BYTES_MAX + 256)},
+        .check = command_check_in_apply,
+        .apply = apply_language,
+        .footprint = language_footprint,
+        .describe = describe_language,
     },
     {0},
 };

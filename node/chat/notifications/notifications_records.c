@@ -21,6 +21,22 @@ const struct record_type notification_settings_record = {
     .on_restore = RESTORE_KEEPS,
 };
 
+static const struct record_field language_fields[] = {
+    RECORD_FIELD(notification_language, tag, NOTIFICATIONS_LANGUAGE_BYTES_MAX, MEANS_TEXT),
+};
+
+const struct record_type language_record = {
+    .name = "language",
+    .format = NOTIFICATIONS_LANGUAGE_FORMAT,
+    .key = {KEY_TAG("Nl"), KEY_READER},
+    .value = {VALUE_STRUCT(notification_language, language_fields)},
+    .on_export = EXPORTED,
+    .if_lost = "left out; the person gets the browser's language, and mail in the default one",
+    .on_erasure = POLICY_REMOVED,
+    .on_channel_deletion = POLICY_UNRELATED,
+    .on_restore = RESTORE_KEEPS,
+};
+
 static const struct record_field mail_fields[] = {
     RECORD_NUMBER(missed_mail, done_ms),
     RECORD_NUMBER(missed_mail, planned_ms),
@@ -68,9 +84,6 @@ const struct record_type missed_key_record = {
 };
 
 const struct record_type *const notification_records[] = {
-    &notification_settings_record,
-    &missed_mail_record,
-    &missed_position_record,
-    &missed_key_record,
-    NULL,
+    &notification_settings_record, &language_record,   &missed_mail_record,
+    &missed_position_record,       &missed_key_record, NULL,
 };

@@ -7,6 +7,7 @@
 #include "dispatch/login/account_status.h"
 #include "services/accounts/account_calls.h"
 #include "services/accounts/accounts.h"
+#include "services/languages/languages.h"
 #include "services/mail/mail.h"
 
 #include <stdio.h>
@@ -87,6 +88,7 @@ static bool create_invite_prepare(struct work *work)
     return (request->user_id[0] == '\0' || accounts_take_subject(task, request->user_id)) &&
            accounts_take_roles(task, request->roles, request->n_roles) &&
            accounts_take_invited_channels(task, request) && take_email(task, request) &&
+           languages_check_tag(work, request->language) &&
            accounts_take_ttl(task,
                              request->ttl_ms > 0 ? request->ttl_ms : ACCOUNTS_INVITE_TTL_MS) &&
            accounts_take_secret(task, AUTH_INVITE_PREFIX) && accounts_encode(task);
@@ -141,6 +143,7 @@ static void create_invite_send(struct reader_job *job, struct reader *reader)
     const struct mail_invite invite = {.email = bytes_of_text(task->email),
                                        .url = buf_text(&url),
                                        .user_id = request->user_id,
+                                       .language = request->language,
                                        .is_unclaimed = task->is_unclaimed,
                                        .expires_ms = (int64_t)work->request.result.sequence,
                                        .hash = task->secret.digest};

@@ -11,6 +11,7 @@
 #include "services/accounts/avatar_name.h"
 #include "services/guests/guests.h"
 #include "services/hooks/hooks.h"
+#include "services/languages/languages.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -83,7 +84,10 @@ struct user_rows {
     struct buf account;
     struct buf folded;
     struct buf urls; /* a list, for name_messages() */
-    char (*zones)[NOTIFICATIONS_ZONE_BYTES_MAX + 1];
+    struct {
+        char zone[NOTIFICATIONS_ZONE_BYTES_MAX + 1];
+        char language[LANGUAGE_TAG_BYTES_MAX + 1];
+    } * locales;
     size_t count;
     Raftogram__V1__User *list[PAGE_LIMIT_MAX + 1];
 };
@@ -119,7 +123,7 @@ static void finish_rows(struct user_rows *rows, int rc, const ProtobufCMessage *
     buf_finish(&rows->folded);
     buf_finish(&rows->urls);
     free(rows->contacts);
-    free(rows->zones);
+    free(rows->locales);
     free(rows);
 }
 
@@ -236,8 +240,8 @@ static int name_messages(struct user_rows *rows, const char *channel_id)
 static int add_time_zones(struct user_rows *rows)
 {
     const struct principal *caller = rows->work->call->caller.principal;
-    rows->zones = calloc(rows->count + 1, sizeof(*rows->zones));
-    int rc = rows->zones != NULL ? 0 : ERR_NOMEM;
+    rows->locales = calloc(rows->count + 1, sizeof(*rows->locales));
+    int rc = rows->locales != NULL ? 0 : ERR_NOMEM;
     for (size_t i = 0; rc == 0 && i < rows->count; i++) {
         Raftogram__V1__User *user = rows->list[i];
         if (user->is_disabled ||
@@ -252,7 +256,15 @@ static int add_time_zones(struct user_rows *rows)
         if (rc == 0 && settings.time_zone.size > 0) {
             user->zone_case = RAFTOGRAM__V1__USER__ZONE_TIME_ZONE;
             user->time_zone =
-                memcpy(rows->zones[i], settings.time_zone.data, settings.time_zone.size);
+                memcpy(rows->locales[i].zone, settings.time_zone.data, settings.time_zone.size);
+        }
+        char *language = rows->locales[i].language;
+        if (rc == 0) {
+            rc = languages_read_tag(rows->work->dispatch, bytes_of_text(user->user_id), language);
+        }
+        if (language[0] != '\0') {
+            user->locale_case = RAFTOGRAM__V1__USER__LOCALE_LANGUAGE;
+            user->language = language;
         }
     }
     return rc;

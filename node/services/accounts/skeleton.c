@@ -2,6 +2,7 @@
 #include "services/accounts/skeleton.h"
 
 #include "base/checksum.h"
+#include "languages/languages.h"
 #include "services/accounts/confusables.h"
 
 #include <stdlib.h>
@@ -123,6 +124,23 @@ static bool contains(const struct buf *text, const char *part)
     return text->size > 0 && memmem(text->data, text->size, part, strlen(part)) != NULL;
 }
 
+static bool has_translated_label(const struct buf *skeleton)
+{
+    bool has_label = false;
+    for (const struct language *each = shipped_languages; each->tag != NULL; each++) {
+        const char *label = language_text(each, N_("Webhook"));
+        struct buf own[SKELETONS] = {0};
+        if (strcmp(label, "Webhook") != 0) {
+            has_label |=
+                !make_skeletons(bytes_of_text(label), own) || contains(skeleton, buf_text(&own[0]));
+        }
+        for (size_t i = 0; i < SKELETONS; i++) {
+            buf_finish(&own[i]);
+        }
+    }
+    return has_label;
+}
+
 bool skeleton_is_misleading(struct bytes name)
 {
     struct buf visible = {0};
@@ -131,7 +149,8 @@ bool skeleton_is_misleading(struct bytes name)
                          contains(&visible, "@") || contains(&visible, "\"") ||
                          contains(&visible, CLOSING_QUOTE);
     for (size_t i = 0; i < SKELETONS; i++) {
-        is_misleading |= skeletons[i].size == 0 || contains(&skeletons[i], "webhook");
+        is_misleading |= skeletons[i].size == 0 || contains(&skeletons[i], "webhook") ||
+                         has_translated_label(&skeletons[i]);
         buf_finish(&skeletons[i]);
     }
     buf_finish(&visible);

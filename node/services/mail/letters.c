@@ -6,7 +6,9 @@
 #include "chat/accounts/account_queries.h"
 #include "chat/mail/mail.h"
 #include "dispatch/handler.h"
+#include "services/languages/languages.h"
 
+#include <stdio.h>
 #include <time.h>
 
 struct letter {
@@ -20,6 +22,7 @@ static bool begin(struct letter *letter, struct dispatch *dispatch, struct mail 
 {
     *letter = (struct letter){.mail = mail};
     if (mail != NULL) {
+        mail->language = languages_choose(dispatch, bytes_of_text(mail->user_id));
         mail_append_site_name(dispatch, &letter->site_memory);
         letter->site = buf_text(&letter->site_memory);
         buf_append_text(&letter->url, dispatch->options.public_url);
@@ -27,8 +30,11 @@ static bool begin(struct letter *letter, struct dispatch *dispatch, struct mail 
     return mail != NULL;
 }
 
-static void add_subject_as_heading(struct mail *mail)
+/* Sets the subject too. The text may have {site} and {name}. */
+static void add_heading(const struct letter *letter, const char *text, const char *name)
 {
+    struct mail *mail = letter->mail;
+    TRANSLATE(&mail->subject, mail->language, text, "site", letter->site, "name", name);
     mail_add_heading(mail, buf_bytes(&mail->subject));
 }
 
@@ -57,12 +63,16 @@ static void add_expiry(struct mail *mail, int64_t expires_ms)
 {
     const time_t expires = (time_t)(expires_ms / 1000);
     struct tm parts;
-    char text[128];
-    (void)strftime(text, sizeof(text),
-                   "The link works once, until %Y-%m-%d %H:%M UTC. It is only for you, so do not "
-                   "forward this mail.",
-                   gmtime_r(&expires, &parts));
-    mail_add_note(mail, text, NULL, NULL);
+    char until[64] = "";
+    struct buf text = {0};
+    (void)strftime(until, sizeof(until), "%Y-%m-%d %H:%M UTC", gmtime_r(&expires, &parts));
+    TRANSLATE(
+        &text, mail->language,
+        N_("The link works once, until {time}. It is only for you, so do not forward this mail."),
+        "time", until);
+    mail_add_note(mail, buf_text(&text), NULL, NULL);
+    mail->subject.failed |= buf_failed(&text);
+    buf_finish(&text);
 }
 
 struct mail *letter_invite(struct dispatch *dispatch, const char *inviter,
@@ -76,26 +86,27 @@ struct mail *letter_invite(struct dispatch *dispatch, const char *inviter,
         return NULL;
     }
     struct mail *mail = letter.mail;
+    const struct language *chosen = language_find(bytes_of_text(invite->language));
+    mail->language = chosen != NULL ? chosen : mail->language;
     struct buf name = {0};
     append_name(dispatch, inviter, &name);
     if (is_reset) {
-        buf_printf(&mail->subject, "Set a new password for %s", letter.site);
-        add_subject_as_heading(mail);
-        mail_add_paragraph(mail,
-                           "%s has sent you a link to set a new password for your account %s.",
-                           buf_text(&name), invite->user_id);
+        add_heading(&letter, N_("Set a new password for {site}"), "");
+        MAIL_TRANSLATE(
+            mail, N_("{name} has sent you a link to set a new password for your account {user}."),
+            "name", buf_text(&name), "user", invite->user_id);
     } else {
-        buf_printf(&mail->subject, "%s invites you to %s", buf_text(&name), letter.site);
-        add_subject_as_heading(mail);
+        add_heading(&letter, N_("{name} invites you to {site}"), buf_text(&name));
         if (invite->is_unclaimed) {
-            mail_add_paragraph(mail,
-                               "Your account %s is ready. Choose a password, and join the chat.",
-                               invite->user_id);
+            MAIL_TRANSLATE(
+                mail, N_("Your account {user} is ready. Choose a password, and join the chat."),
+                "user", invite->user_id);
         } else {
-            mail_add_paragraph(mail, "Create your account, and join the chat.");
+            MAIL_TRANSLATE(mail, N_("Create your account, and join the chat."));
         }
     }
-    mail_add_button(mail, is_reset ? "Set a new password" : "Accept the invite", invite->url);
+    mail_add_button(mail, is_reset ? N_("Set a new password") : N_("Accept the invite"),
+                    invite->url);
     add_expiry(mail, invite->expires_ms);
     buf_finish(&name);
     return end(&letter);
@@ -112,15 +123,15 @@ struct mail *letter_reset(struct dispatch *dispatch, const struct account *accou
     struct mail *mail = letter.mail;
     mail->version = account->password_index;
     buf_printf(&letter.url, "#invite=%s&user=%s", code, mail->user_id);
-    buf_printf(&mail->subject, "Reset your password for %s", letter.site);
-    add_subject_as_heading(mail);
-    mail_add_paragraph(mail, "Somebody has asked to reset the password of your account %s.",
-                       mail->user_id);
-    mail_add_button(mail, "Set a new password", buf_text(&letter.url));
-    mail_add_note(mail,
-                  "The link works once, for an hour. If you did not ask for it, ignore this mail: "
-                  "your password stays as it is.",
-                  NULL, NULL);
+    add_heading(&letter, N_("Reset your password for {site}"), "");
+    MAIL_TRANSLATE(mail, N_("Somebody has asked to reset the password of your account {user}."),
+                   "user", mail->user_id);
+    mail_add_button(mail, N_("Set a new password"), buf_text(&letter.url));
+    mail_add_note(
+        mail,
+        N_("The link works once, for an hour. If you did not ask for it, ignore this mail: "
+           "your password stays as it is."),
+        NULL, NULL);
     return end(&letter);
 }
 
@@ -135,16 +146,15 @@ struct mail *letter_confirm(struct dispatch *dispatch, const char *user_id, stru
     }
     struct mail *mail = letter.mail;
     buf_printf(&letter.url, "#confirm=%s", code);
-    buf_printf(&mail->subject, "Confirm your address for %s", letter.site);
-    add_subject_as_heading(mail);
-    mail_add_paragraph(mail,
-                       "Confirm that %s is the address of your account %s. The chat then sends "
-                       "your mail there.",
-                       mail->to, user_id);
-    mail_add_button(mail, "Confirm this address", buf_text(&letter.url));
+    add_heading(&letter, N_("Confirm your address for {site}"), "");
+    MAIL_TRANSLATE(mail,
+                   N_("Confirm that {address} is the address of your account {user}. The chat then "
+                      "sends your mail there."),
+                   "address", mail->to, "user", user_id);
+    mail_add_button(mail, N_("Confirm this address"), buf_text(&letter.url));
     mail_add_note(mail,
-                  "The link works for a day. With single sign-on, open it before you log out or "
-                  "log in again. If this is not your account, ignore this mail.",
+                  N_("The link works for a day. With single sign-on, open it before you log out or "
+                     "log in again. If this is not your account, ignore this mail."),
                   NULL, NULL);
     return end(&letter);
 }
@@ -160,13 +170,14 @@ struct mail *mail_create_notice(struct dispatch *dispatch, const struct account 
         return NULL;
     }
     struct mail *mail = letter.mail;
-    buf_printf(&mail->subject, "Your address for %s has changed", letter.site);
-    add_subject_as_heading(mail);
-    mail_add_paragraph(mail,
-                       "The address of your account %s is now %.*s. This one gets no more mail, "
-                       "and no longer logs you in.",
-                       mail->user_id, (int)email.size, (const char *)email.data);
-    mail_add_paragraph(mail, "If you did not expect this, tell an admin at once.");
+    char address[MAIL_ADDRESS_BYTES_MAX + 1];
+    (void)snprintf(address, sizeof(address), "%.*s", (int)email.size, (const char *)email.data);
+    add_heading(&letter, N_("Your address for {site} has changed"), "");
+    MAIL_TRANSLATE(mail,
+                   N_("The address of your account {user} is now {address}. This one gets no more "
+                      "mail, and no longer logs you in."),
+                   "user", mail->user_id, "address", address);
+    MAIL_TRANSLATE(mail, N_("If you did not expect this, tell an admin at once."));
     return end(&letter);
 }
 
@@ -183,13 +194,12 @@ struct mail *mail_create_reset_notice(struct dispatch *dispatch, const struct ac
         return NULL;
     }
     struct mail *mail = letter.mail;
-    buf_printf(&mail->subject, "Your password for %s has changed", letter.site);
-    add_subject_as_heading(mail);
-    mail_add_paragraph(mail,
-                       "A link has been used to set a new password for your account %s. Its other "
-                       "sessions and its API tokens have ended.",
-                       mail->user_id);
-    mail_add_paragraph(mail, "If you did not expect this, tell an admin at once.");
+    add_heading(&letter, N_("Your password for {site} has changed"), "");
+    MAIL_TRANSLATE(mail,
+                   N_("A link has been used to set a new password for your account {user}. Its "
+                      "other sessions and its API tokens have ended."),
+                   "user", mail->user_id);
+    MAIL_TRANSLATE(mail, N_("If you did not expect this, tell an admin at once."));
     return end(&letter);
 }
 
@@ -199,11 +209,9 @@ struct mail *letter_test(struct dispatch *dispatch, struct bytes email)
     if (!begin(&letter, dispatch, mail_create(MAIL_AWAITED, "test", email, (struct bytes){0}))) {
         return NULL;
     }
-    buf_printf(&letter.mail->subject, "Test mail from %s", letter.site);
-    add_subject_as_heading(letter.mail);
-    mail_add_paragraph(letter.mail,
-                       "Mail works. If this one was filed as spam, check the SPF and DKIM records "
-                       "of the sender's domain.");
-    mail_add_button(letter.mail, "Open the chat", buf_text(&letter.url));
+    add_heading(&letter, N_("Test mail from {site}"), "");
+    MAIL_TRANSLATE(letter.mail, N_("Mail works. If this one was filed as spam, check the SPF and "
+                                   "DKIM records of the sender's domain."));
+    mail_add_button(letter.mail, N_("Open the chat"), buf_text(&letter.url));
     return end(&letter);
 }

@@ -35,7 +35,8 @@ bool mail_check_address(struct work *work, struct bytes email);
 struct mail_invite {
     struct bytes email;
     const char *url;
-    const char *user_id; /* empty: it creates an account */
+    const char *user_id;  /* empty: it creates an account */
+    const char *language; /* a tag; empty: that of the account */
     bool is_unclaimed;
     int64_t expires_ms;
     const uint8_t *hash; /* of its code; lasts as long as the call */

@@ -10,6 +10,7 @@
 #include "chat/mail/mail.h"
 #include "chat/records/record_queries.h"
 #include "mail/plain.h"
+#include "services/languages/languages.h"
 #include "services/mail/letters.h"
 #include "services/mail/proposals.h"
 #include "services/mail/reports.h"
@@ -283,6 +284,7 @@ static int rewrite(struct dispatch *dispatch, const struct mail_owed *owed, cons
             return ERR_NOMEM;
         }
         memcpy((*out)->id, owed->first_hash.data, MAIL_ID_BYTES);
+        (*out)->language = languages_choose(dispatch, owed->user_id);
         mail_set_plain_text(*out, owed->text);
         return 0;
     }

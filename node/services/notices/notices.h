@@ -7,6 +7,7 @@
 #include "chat/messages/content.h"
 #include "chat/notifications/notifications.h"
 #include "dispatch/access/channel_access.h"
+#include "services/languages/languages.h"
 
 /* ---- choice.c: the person's inbox says what concerns them ---- */
 
@@ -64,27 +65,33 @@ int zone_parse_offset(struct bytes file, int64_t unix_s, int32_t *out_s);
 
 #define NOTICE_ELLIPSIS "\xe2\x80\xa6"
 
+struct notice_writer {
+    struct dispatch *dispatch;
+    const struct language *language; /* the reader's */
+};
+
 /* Such as "Ann mentions you in #general". */
-void notice_append_title(struct dispatch *dispatch, const struct channel_info *channel,
+void notice_append_title(const struct notice_writer *writer, const struct channel_info *channel,
                          const struct message *message, enum inbox_reason reason, struct buf *out);
 /* True if a direct channel has more than two members. */
 bool notice_is_group(struct dispatch *dispatch, const struct channel_info *channel);
 /* Such as "#general". Not for a direct channel. */
-void notice_append_channel(const struct channel_info *channel, struct buf *out);
+void notice_append_channel(const struct notice_writer *writer, const struct channel_info *channel,
+                           struct buf *out);
 /* The author, marked if that is a guest or a bot. */
-void notice_append_marked_author(struct dispatch *dispatch, const struct message *message,
+void notice_append_marked_author(const struct notice_writer *writer, const struct message *message,
                                  struct buf *out);
 /* Such as " (edited by Bob)", or nothing. */
-void notice_append_coauthors(struct dispatch *dispatch, const struct content *content,
+void notice_append_coauthors(const struct notice_writer *writer, const struct content *content,
                              struct buf *out);
 /* The author, and whoever else has sent or edited the message. */
-void notice_append_authors(struct dispatch *dispatch, const struct content *content,
+void notice_append_authors(const struct notice_writer *writer, const struct content *content,
                            struct buf *out);
 /* The current text without its markup, or else a file's name. It may exceed `size_max`, beyond
  * which the caller cuts it. `guest_channel` is the message's channel if the text is for a guest,
  * or else NULL: mentions of people who are not in it stay ids.
  * Only the first `source_bytes_max` of the message are read. */
-void notice_append_text(struct dispatch *dispatch, const struct content *content,
+void notice_append_text(const struct notice_writer *writer, const struct content *content,
                         const struct channel_info *guest_channel, size_t size_max,
                         size_t source_bytes_max, struct buf *out);
 /* The fragment of the web UI's address that leads to the message, with its "#". */

@@ -58,24 +58,26 @@ static bool is_ordinary(struct bytes name)
     return count <= ORDINARY_NAME_CHARACTERS_MAX;
 }
 
-static void append_id_first(struct buf *out, struct bytes id, const char *label, struct bytes name)
+static void append_id(struct buf *out, struct bytes id)
 {
     buf_append_byte(out, '@');
     append_name(out, id);
-    append_quoted(out, label, name);
 }
 
 /* Anybody can choose any display name, so the id goes with one that could be another's: first, if
  * the name could imitate one or push it out of sight. */
-static void append_person(struct dispatch *dispatch, struct buf *out, struct bytes id)
+static void append_person(const struct notice_writer *writer, struct buf *out, struct bytes id)
 {
     struct buf memory = {0};
     struct account account;
-    const bool has_account = chat_find_account(dispatch->chat, id, &memory, &account) == 0;
+    const bool has_account = chat_find_account(writer->dispatch->chat, id, &memory, &account) == 0;
     const struct bytes name = has_account && account.name.size > 0 ? account.name : id;
     if (!has_account) {
-        append_quoted(out, "(no account)", id.size > 0 ? id : bytes_of_text("Somebody"));
-    } else if (!accounts_needs_id(dispatch, &account)) {
+        buf_printf(out, "(%s)", language_text(writer->language, N_("no account")));
+        append_quoted(out, "",
+                      id.size > 0 ? id
+                                  : bytes_of_text(language_text(writer->language, N_("Somebody"))));
+    } else if (!accounts_needs_id(writer->dispatch, &account)) {
         buf_append_text(out, is_ordinary(name) ? "" : OPENING_QUOTE);
         append_name(out, name);
         buf_append_text(out, is_ordinary(name) ? "" : CLOSING_QUOTE);
@@ -85,46 +87,59 @@ static void append_person(struct dispatch *dispatch, struct buf *out, struct byt
         append_name(out, id);
         buf_append_byte(out, ')');
     } else {
-        append_id_first(out, id, "", name);
+        append_id(out, id);
+        append_quoted(out, "", name);
     }
     buf_finish(&memory);
 }
 
-static void append_author(struct dispatch *dispatch, struct buf *out, const struct message *message)
+static void append_author(const struct notice_writer *writer, struct buf *out,
+                          const struct message *message)
 {
     const struct bytes id = message_author_id(message);
     const size_t prefix = sizeof(AUTH_HOOK_PREFIX) - 1;
+    const char *label = language_text(writer->language, N_("Webhook"));
     if (!message->is_from_hook) {
-        append_person(dispatch, out, id);
+        append_person(writer, out, id);
     } else if (id.size > prefix && memcmp(id.data, AUTH_HOOK_PREFIX, prefix) == 0) {
-        append_quoted(out, "Webhook",
+        append_quoted(out, label,
                       (struct bytes){(const uint8_t *)id.data + prefix, id.size - prefix});
     } else {
-        append_quoted(out, "Webhook", id);
+        append_quoted(out, label, id);
     }
 }
 
-static const char *label_of(const struct account *account)
+/* The parentheses are what no ordinary name has, so they are not the translator's. */
+static void append_labels(const struct notice_writer *writer, struct buf *out,
+                          const struct account *account)
 {
-    static const char *const labels[2][2] = {{"", " (bot)"}, {" (guest)", " (guest) (bot)"}};
-    return labels[account_is_guest(account)][(account->flags & ACCOUNT_IS_BOT) != 0];
+    if (account_is_guest(account)) {
+        buf_printf(out, " (%s)", language_text(writer->language, N_("guest")));
+    }
+    if ((account->flags & ACCOUNT_IS_BOT) != 0) {
+        buf_printf(out, " (%s)", language_text(writer->language, N_("bot")));
+    }
 }
 
 /* An unusual name could close its quotes and fill the visible part of a subject, so it comes last.
  */
-void notice_append_marked_author(struct dispatch *dispatch, const struct message *message,
+void notice_append_marked_author(const struct notice_writer *writer, const struct message *message,
                                  struct buf *out)
 {
     struct buf memory = {0};
     struct account account;
-    const bool has_account =
-        !message->is_from_hook &&
-        chat_find_account(dispatch->chat, message_author_id(message), &memory, &account) == 0;
+    const bool has_account = !message->is_from_hook &&
+                             chat_find_account(writer->dispatch->chat, message_author_id(message),
+                                               &memory, &account) == 0;
     if (has_account && !is_ordinary(account.name)) {
-        append_id_first(out, account.id, label_of(&account), account.name);
+        append_id(out, account.id);
+        append_labels(writer, out, &account);
+        append_quoted(out, "", account.name);
     } else {
-        append_author(dispatch, out, message);
-        buf_append_text(out, has_account ? label_of(&account) : "");
+        append_author(writer, out, message);
+        if (has_account) {
+            append_labels(writer, out, &account);
+        }
     }
     buf_finish(&memory);
 }
@@ -142,32 +157,49 @@ bool notice_is_group(struct dispatch *dispatch, const struct channel_info *chann
     return chat_walk_members(dispatch->chat, channel, count_member, &count) == 0 && count > 2;
 }
 
-void notice_append_title(struct dispatch *dispatch, const struct channel_info *channel,
+void notice_append_title(const struct notice_writer *writer, const struct channel_info *channel,
                          const struct message *message, enum inbox_reason reason, struct buf *out)
 {
     if (message_is_reminder(message)) {
-        buf_append_text(out, "Reminder");
+        TRANSLATE(out, writer->language, N_("Reminder"));
         return;
     }
+    if (!channel->is_direct && reason == INBOX_NO_ITEM) {
+        notice_append_channel(writer, channel, out);
+        return;
+    }
+    struct buf name = {0};
+    struct buf place = {0};
+    const char *text;
+    append_author(writer, &name, message);
     if (channel->is_direct) {
-        const bool is_group = notice_is_group(dispatch, channel);
-        append_author(dispatch, out, message);
-        buf_append_text(out, is_group ? " writes to you and others" : " writes to you");
-        return;
+        text = notice_is_group(writer->dispatch, channel) ? N_("{name} writes to you and others")
+                                                          : N_("{name} writes to you");
+    } else {
+        notice_append_channel(writer, channel, &place);
+        text = reason == INBOX_REPLY ? N_("{name} replies in {channel}")
+                                     : N_("{name} mentions you in {channel}");
     }
-    if (reason != INBOX_NO_ITEM) {
-        append_author(dispatch, out, message);
-        buf_append_text(out, reason == INBOX_REPLY ? " replies in " : " mentions you in ");
-    }
-    notice_append_channel(channel, out);
+    TRANSLATE(out, writer->language, text, "name", buf_text(&name), "channel", buf_text(&place));
+    out->failed |= buf_failed(&name) || buf_failed(&place);
+    buf_finish(&name);
+    buf_finish(&place);
 }
 
-void notice_append_channel(const struct channel_info *channel, struct buf *out)
+void notice_append_channel(const struct notice_writer *writer, const struct channel_info *channel,
+                           struct buf *out)
 {
     const struct bytes name =
         bytes_of_text(channel->name[0] != '\0' ? channel->name : channel_plain_id(channel));
     if (channel_is_private(channel) && !is_ordinary(name)) {
-        append_quoted(out, "the private channel", name);
+        struct buf quoted = {0};
+        buf_append_text(&quoted, OPENING_QUOTE);
+        append_name(&quoted, name);
+        buf_append_text(&quoted, CLOSING_QUOTE);
+        TRANSLATE(out, writer->language, N_("the private channel {name}"), "name",
+                  buf_text(&quoted));
+        out->failed |= buf_failed(&quoted);
+        buf_finish(&quoted);
     } else {
         buf_append_text(out, channel_is_private(channel) ? "" : "#");
         append_name(out, name);
@@ -175,7 +207,7 @@ void notice_append_channel(const struct channel_info *channel, struct buf *out)
 }
 
 struct mentions {
-    struct dispatch *dispatch;
+    const struct notice_writer *writer;
     struct bytes ids;
     size_t size_max;
     const struct channel_info *guest_channel;
@@ -189,11 +221,12 @@ static bool append_mention(void *context, struct bytes written, struct buf *out)
     for (struct bytes id; out->size / 2 <= mentions->size_max && account_list_next(&ids, &id);) {
         if (id.size == written.size && strncasecmp(id.data, written.data, id.size) == 0) {
             if (mentions->guest_channel != NULL &&
-                contacts_find_in(mentions->dispatch->chat, mentions->guest_channel, id) != 0) {
+                contacts_find_in(mentions->writer->dispatch->chat, mentions->guest_channel, id) !=
+                    0) {
                 return false;
             }
             struct buf name = {0};
-            append_person(mentions->dispatch, &name, id);
+            append_person(mentions->writer, &name, id);
             const char *text = buf_text(&name);
             buf_printf(out, "@%s", text + (text[0] == '@'));
             out->failed |= buf_failed(&name);
@@ -204,36 +237,41 @@ static bool append_mention(void *context, struct bytes written, struct buf *out)
     return false;
 }
 
-void notice_append_authors(struct dispatch *dispatch, const struct content *content,
+void notice_append_authors(const struct notice_writer *writer, const struct content *content,
                            struct buf *out)
 {
-    append_author(dispatch, out, content->original);
-    notice_append_coauthors(dispatch, content, out);
+    append_author(writer, out, content->original);
+    notice_append_coauthors(writer, content, out);
 }
 
-void notice_append_coauthors(struct dispatch *dispatch, const struct content *content,
+void notice_append_coauthors(const struct notice_writer *writer, const struct content *content,
                              struct buf *out)
 {
     const struct bytes others[] = {message_sender_id(content->original),
                                    content_editor_id(content)};
     for (size_t i = 0; i < 2; i++) {
         if (i == 0 && message_is_reminder(content->original)) {
-            buf_append_text(out, " (reminder)");
+            buf_printf(out, " (%s)", language_text(writer->language, N_("reminder")));
         } else if (others[i].size > 0) {
-            buf_append_text(out, i == 0 ? " (sent by " : " (edited by ");
-            append_person(dispatch, out, others[i]);
+            struct buf name = {0};
+            append_person(writer, &name, others[i]);
+            buf_append_text(out, " (");
+            TRANSLATE(out, writer->language, i == 0 ? N_("sent by {name}") : N_("edited by {name}"),
+                      "name", buf_text(&name));
             buf_append_byte(out, ')');
+            out->failed |= buf_failed(&name);
+            buf_finish(&name);
         }
     }
 }
 
-void notice_append_text(struct dispatch *dispatch, const struct content *content,
+void notice_append_text(const struct notice_writer *writer, const struct content *content,
                         const struct channel_info *guest_channel, size_t size_max,
                         size_t source_bytes_max, struct buf *out)
 {
     const struct message *message = content->original;
     struct mentions mentions = {
-        dispatch, message_mentions(content->edit != NULL ? content->edit : message).user_ids,
+        writer, message_mentions(content->edit != NULL ? content->edit : message).user_ids,
         size_max, guest_channel};
     const struct plain_options options = {size_max, append_mention, &mentions, NULL};
     struct buf plain = {0};
@@ -250,7 +288,7 @@ void notice_append_text(struct dispatch *dispatch, const struct content *content
     } else if (message_files_next(&files, &file)) {
         append_name(out, file.name);
     } else {
-        buf_append_text(out, "a new message");
+        TRANSLATE(out, writer->language, N_("a new message"));
     }
     out->failed |= buf_failed(&plain);
     buf_finish(&plain);

@@ -4,10 +4,12 @@
 #include "dispatch/handler.h"
 #include "raftogram/v1/accounts.pb-c.h"
 #include "services/accounts/accounts.h"
+#include "services/languages/languages.h"
 #include "services/notices/notices.h"
 #include "services/notifications/stop_code.h"
 
 #include <string.h>
+#include <strings.h>
 
 static bool fail(struct work *work, int rc)
 {
@@ -43,6 +45,50 @@ static void respond(struct work *work, Raftogram__V1__NotificationSettings *sett
     Raftogram__V1__NotificationsResponse response = RAFTOGRAM__V1__NOTIFICATIONS_RESPONSE__INIT;
     response.settings = settings;
     dispatch_finish_work(work, &response.base);
+}
+
+/* ---- GetNotifications ---- */
+
+static bool get_prepare(struct work *work)
+{
+    work->request.kind = NODE_REQUEST_READ;
+    return check_account(work);
+}
+
+static void get_read(struct work *work)
+{
+    const struct reader_key reader = reader_key_of(caller_id(work));
+    struct notification_settings stored;
+    int rc = CHAT_READ(work->dispatch->chat, &work->command, &stored, notification_settings_record,
+                       &reader);
+    char language[LANGUAGE_TAG_BYTES_MAX + 1];
+    if (rc == 0) {
+        rc = languages_read_tag(work->dispatch, caller_id(work), language);
+    }
+    if (rc != 0) {
+        work_finish_with_error(work, rc);
+        return;
+    }
+    char zone[NOTIFICATIONS_ZONE_BYTES_MAX + 1] = "";
+    Raftogram__V1__NotificationHours items[NOTIFICATIONS_HOURS_MAX];
+    Raftogram__V1__NotificationHours *list[NOTIFICATIONS_HOURS_MAX];
+    Raftogram__V1__NotificationSettings settings = RAFTOGRAM__V1__NOTIFICATION_SETTINGS__INIT;
+    if (stored.time_zone.size > 0) {
+        memcpy(zone, stored.time_zone.data, stored.time_zone.size);
+    }
+    settings.is_mail_off = stored.is_mail_off != 0;
+    settings.time_zone = zone;
+    settings.language = language;
+    settings.hours = list;
+    for (struct notification_hours hours; notification_hours_next(&stored.hours, &hours);) {
+        Raftogram__V1__NotificationHours *item = &items[settings.n_hours];
+        raftogram__v1__notification_hours__init(item);
+        item->weekday = (uint32_t)hours.weekday;
+        item->from_minute = (uint32_t)hours.from_minute;
+        item->to_minute = (uint32_t)hours.to_minute;
+        list[settings.n_hours++] = item;
+    }
+    respond(work, &settings);
 }
 
 /* ---- SetNotifications ---- */
@@ -92,25 +138,74 @@ static Raftogram__V1__NotificationSettings requested_settings(const struct work 
     return request->settings != NULL ? *request->settings : none;
 }
 
+/* The command is committed, so a node that cannot catch up still responds with success. */
+static void respond_set(struct catch_up *catch_up, const struct dispatch_status *status)
+{
+    struct work *work = CONTAINER_OF(catch_up, struct work, catch_up);
+    const Raftogram__V1__SetNotificationsRequest *request = (const void *)work->call->request;
+    const bool is_current = status != NULL && status->code == DISPATCH_OK;
+    if (is_current && request->is_language_suggestion) {
+        buf_reset(&work->command);
+        get_read(work);
+        return;
+    }
+    Raftogram__V1__NotificationSettings settings = requested_settings(work);
+    char language[LANGUAGE_TAG_BYTES_MAX + 1] = "";
+    if (is_current && languages_read_tag(work->dispatch, caller_id(work), language) == 0) {
+        settings.language = language;
+    }
+    respond(work, &settings);
+}
+
+/* Only the store knows a language that the request has kept. */
+static void respond_later(struct work *work)
+{
+    work->catch_up.done = respond_set;
+    if (!catch_up_await(work->dispatch, &work->catch_up)) {
+        respond_set(&work->catch_up, NULL);
+    }
+}
+
+static bool encode_set(struct work *work, const struct language_change *change)
+{
+    if (requested_settings(work).language[0] == '\0' && change->is_suggestion == 0) {
+        return prepare_change(work, &change->set);
+    }
+    work->expected_rows = 2;
+    buf_reset(&work->command);
+    language_encode_command(change, &work->command);
+    return work_prepare_encoded(work);
+}
+
 static bool set_prepare(struct work *work)
 {
+    const Raftogram__V1__SetNotificationsRequest *request = (const void *)work->call->request;
     const Raftogram__V1__NotificationSettings settings = requested_settings(work);
     if (!check_account(work) || !check_hours(work, &settings) ||
-        !check_zone(work, bytes_of_text(settings.time_zone))) {
+        !check_zone(work, bytes_of_text(settings.time_zone)) ||
+        !languages_check_tag(work, settings.language)) {
         return false;
+    }
+    struct store_meta meta;
+    chat_get_meta(work->dispatch->chat, &meta);
+    if (request->is_language_suggestion && meta.command_format < NOTIFICATIONS_LANGUAGE_FORMAT) {
+        work->start = respond_later; /* nobody has asked, so it must not end a rollback */
+        return true;
     }
     struct buf list = {0};
     for (size_t i = 0; i < settings.n_hours; i++) {
         const struct notification_hours hours = hours_of(settings.hours[i]);
         notification_hours_add(&list, &hours);
     }
-    const struct notifications_change change = {.operation = NOTIFICATIONS_SET,
-                                                .user_id = caller_id(work),
-                                                .is_mail_off = settings.is_mail_off != 0,
-                                                .time_zone = bytes_of_text(settings.time_zone),
-                                                .hours = buf_bytes(&list)};
-    const bool is_prepared =
-        buf_failed(&list) ? fail(work, ERR_NOMEM) : prepare_change(work, &change);
+    const struct language_change change = {
+        .set = {.operation = NOTIFICATIONS_SET,
+                .user_id = caller_id(work),
+                .is_mail_off = settings.is_mail_off != 0,
+                .time_zone = bytes_of_text(settings.time_zone),
+                .hours = buf_bytes(&list)},
+        .tag = bytes_of_text(strcasecmp(settings.language, "und") == 0 ? "" : settings.language),
+        .is_suggestion = request->is_language_suggestion != 0};
+    const bool is_prepared = buf_failed(&list) ? fail(work, ERR_NOMEM) : encode_set(work, &change);
     buf_finish(&list);
     return is_prepared;
 }
@@ -118,48 +213,8 @@ static bool set_prepare(struct work *work)
 static void set_applied(struct work *work)
 {
     if (!work_refuse_result(work)) {
-        Raftogram__V1__NotificationSettings settings = requested_settings(work);
-        respond(work, &settings);
+        respond_later(work);
     }
-}
-
-/* ---- GetNotifications ---- */
-
-static bool get_prepare(struct work *work)
-{
-    work->request.kind = NODE_REQUEST_READ;
-    return check_account(work);
-}
-
-static void get_read(struct work *work)
-{
-    const struct reader_key reader = reader_key_of(caller_id(work));
-    struct notification_settings stored;
-    int rc = CHAT_READ(work->dispatch->chat, &work->command, &stored, notification_settings_record,
-                       &reader);
-    if (rc != 0) {
-        work_finish_with_error(work, rc);
-        return;
-    }
-    char zone[NOTIFICATIONS_ZONE_BYTES_MAX + 1] = "";
-    Raftogram__V1__NotificationHours items[NOTIFICATIONS_HOURS_MAX];
-    Raftogram__V1__NotificationHours *list[NOTIFICATIONS_HOURS_MAX];
-    Raftogram__V1__NotificationSettings settings = RAFTOGRAM__V1__NOTIFICATION_SETTINGS__INIT;
-    if (stored.time_zone.size > 0) {
-        memcpy(zone, stored.time_zone.data, stored.time_zone.size);
-    }
-    settings.is_mail_off = stored.is_mail_off != 0;
-    settings.time_zone = zone;
-    settings.hours = list;
-    for (struct notification_hours hours; notification_hours_next(&stored.hours, &hours);) {
-        Raftogram__V1__NotificationHours *item = &items[settings.n_hours];
-        raftogram__v1__notification_hours__init(item);
-        item->weekday = (uint32_t)hours.weekday;
-        item->from_minute = (uint32_t)hours.from_minute;
-        item->to_minute = (uint32_t)hours.to_minute;
-        list[settings.n_hours++] = item;
-    }
-    respond(work, &settings);
 }
 
 /* ---- StopMail ---- */

@@ -10,6 +10,7 @@
 #include "services/notifications/stop_code.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -24,7 +25,7 @@
 #define SOURCE_BYTES_MAX (128u << 10)
 
 struct letter {
-    struct dispatch *dispatch;
+    struct notice_writer writer;
     const struct missed_digest *digest;
     struct mail *mail;
     struct buf title;
@@ -69,13 +70,29 @@ static int read_zone(struct letter *letter, const struct account *account, struc
     const int64_t unix_s = (int64_t)(letter->digest->until_ms / 1000);
     struct notification_settings settings;
     int32_t offset_s;
-    const int rc =
-        CHAT_READ(letter->dispatch->chat, memory, &settings, notification_settings_record, &reader);
+    const int rc = CHAT_READ(letter->writer.dispatch->chat, memory, &settings,
+                             notification_settings_record, &reader);
     const bool is_known = rc == 0 && settings.time_zone.size > 0 &&
                           zone_find_offset(settings.time_zone, unix_s, &offset_s) == 0;
     letter->has_chosen_zone = is_known;
     letter->zone = is_known ? settings.time_zone : bytes_of_text("UTC");
     return rc;
+}
+
+static void append_date(const struct letter *letter, const struct tm *local, struct buf *out)
+{
+    static const char *const weekdays[] = {N_("Sun"), N_("Mon"), N_("Tue"), N_("Wed"),
+                                           N_("Thu"), N_("Fri"), N_("Sat")};
+    static const char *const months[] = {N_("Jan"), N_("Feb"), N_("Mar"), N_("Apr"),
+                                         N_("May"), N_("Jun"), N_("Jul"), N_("Aug"),
+                                         N_("Sep"), N_("Oct"), N_("Nov"), N_("Dec")};
+    const struct language *language = letter->writer.language;
+    char padded[TIME_BYTES_MAX] = "";
+    (void)strftime(padded, sizeof(padded), "%d", local);
+    const char *day = padded + (padded[0] == '0' && language != LANGUAGE_ENGLISH);
+    TRANSLATE(out, language, N_("{weekday} {day} {month}"), "weekday",
+              language_text(language, weekdays[local->tm_wday]), "day", day, "month",
+              language_text(language, months[local->tm_mon]));
 }
 
 /* The date stands here if all messages share it, and otherwise with each. */
@@ -86,18 +103,18 @@ static void add_dateline(struct letter *letter)
         letter->has_several_days =
             local_time(letter, &letter->digest->messages[i]).tm_yday != first.tm_yday;
     }
-    char date[TIME_BYTES_MAX] = "";
-    const int size = (int)letter->zone.size;
-    const char *zone = letter->zone.data;
-    if (letter->has_several_days) {
-        buf_printf(&letter->text, "Times are in %.*s.", size, zone);
-    } else {
-        (void)strftime(date, sizeof(date), "%a %d %b", &first);
-        buf_printf(&letter->text, "Sent on %s. Times are in %.*s.", date, size, zone);
-    }
+    char zone[NOTIFICATIONS_ZONE_BYTES_MAX + 1];
+    (void)snprintf(zone, sizeof(zone), "%.*s", (int)letter->zone.size,
+                   (const char *)letter->zone.data);
+    append_date(letter, &first, &letter->title);
+    TRANSLATE(&letter->text, letter->writer.language,
+              letter->has_several_days ? N_("Times are in {zone}.")
+                                       : N_("Sent on {date}. Times are in {zone}."),
+              "date", buf_text(&letter->title), "zone", zone);
     if (!letter->has_chosen_zone) {
-        buf_append_text(&letter->text,
-                        " Save your time zone in your profile, under Notifications.");
+        buf_append_byte(&letter->text, ' ');
+        TRANSLATE(&letter->text, letter->writer.language,
+                  N_("Save your time zone in your profile, under Notifications."));
     }
     mail_add_note(letter->mail, buf_text(&letter->text), NULL, NULL);
     clear(letter);
@@ -109,10 +126,10 @@ static void add_dateline(struct letter *letter)
 static bool quote(struct letter *letter, const struct channel_info *channel,
                   const struct content *content, size_t size_max, size_t source_bytes_max)
 {
-    notice_append_marked_author(letter->dispatch, content->original, &letter->title);
-    notice_append_coauthors(letter->dispatch, content, &letter->title);
+    notice_append_marked_author(&letter->writer, content->original, &letter->title);
+    notice_append_coauthors(&letter->writer, content, &letter->title);
     notice_cut(&letter->title, TITLE_BYTES_MAX);
-    notice_append_text(letter->dispatch, content, letter->is_for_guest ? channel : NULL, size_max,
+    notice_append_text(&letter->writer, content, letter->is_for_guest ? channel : NULL, size_max,
                        source_bytes_max, &letter->text);
     const size_t uncut_size = letter->text.size;
     notice_cut(&letter->text, size_max);
@@ -124,7 +141,7 @@ static void add_root(struct letter *letter, const struct channel_info *channel, 
 {
     const struct channel_key key = channel_key_of(channel);
     struct content root;
-    if (content_read(letter->dispatch->chat, &key, sequence, &root) != 0) {
+    if (content_read(letter->writer.dispatch->chat, &key, sequence, &root) != 0) {
         return;
     }
     /* A read from the very start gives the oldest message that is left. */
@@ -141,19 +158,20 @@ static void set_section_title(struct letter *letter, const struct channel_info *
 {
     if (channel->is_direct) {
         static const char *const titles[2][2] = {
-            {"Direct message", "Thread in a direct message"},
-            {"Direct message to you and others", "Thread in a direct message to you and others"}};
-        buf_append_text(&letter->title,
-                        titles[notice_is_group(letter->dispatch, channel)][section->is_thread]);
+            {N_("Direct message"), N_("Thread in a direct message")},
+            {N_("Direct message to you and others"),
+             N_("Thread in a direct message to you and others")}};
+        TRANSLATE(&letter->title, letter->writer.language,
+                  titles[notice_is_group(letter->writer.dispatch, channel)][section->is_thread]);
         return;
     }
-    notice_append_channel(channel, &letter->text);
-    buf_printf(&letter->title,
-               section->is_thread              ? "Thread in %s"
-               : section->rank == MISSED_OTHER ? "New in %s"
-               : section->rank == MISSED_REPLY ? "Reply in %s"
-                                               : "Mention in %s",
-               buf_text(&letter->text));
+    notice_append_channel(&letter->writer, channel, &letter->text);
+    TRANSLATE(&letter->title, letter->writer.language,
+              section->is_thread              ? N_("Thread in {channel}")
+              : section->rank == MISSED_OTHER ? N_("New in {channel}")
+              : section->rank == MISSED_REPLY ? N_("Reply in {channel}")
+                                              : N_("Mention in {channel}"),
+              "channel", buf_text(&letter->text));
 }
 
 static void begin_section(struct letter *letter, const struct missed_message *first)
@@ -163,7 +181,7 @@ static void begin_section(struct letter *letter, const struct missed_message *fi
     const uint64_t sequence = first->content.original->sequence;
     const bool is_reply = section->is_thread && sequence != section->sequence;
     set_section_title(letter, channel, section);
-    buf_printf(&letter->url, "%s#", letter->dispatch->options.public_url);
+    buf_printf(&letter->url, "%s#", letter->writer.dispatch->options.public_url);
     fetch_append_escaped(&letter->url, bytes_of_text(channel_plain_id(channel)));
     if (section->is_thread) {
         buf_printf(&letter->url, "/%" PRIu64 "/thread", section->sequence);
@@ -185,13 +203,19 @@ static void add_message(struct letter *letter, const struct missed_message *mess
         begin_section(letter, message);
     }
     const struct tm local = local_time(letter, message);
-    char when[TIME_BYTES_MAX] = "";
-    (void)strftime(when, sizeof(when), letter->has_several_days ? "%a %d %b, %H:%M" : "%H:%M",
-                   &local);
+    struct buf when = {0};
+    if (letter->has_several_days) {
+        append_date(letter, &local, &when);
+        buf_append_text(&when, ", ");
+    }
+    buf_printf(&when, "%02d:%02d", local.tm_hour, local.tm_min);
     letter->has_cut_text |=
         quote(letter, &digest->channels[message->channel].info, &message->content,
               QUOTED_BYTES_MAX / 2 / digest->count, SOURCE_BYTES_MAX / digest->count);
-    mail_add_quote(letter->mail, buf_bytes(&letter->title), when, buf_bytes(&letter->text));
+    mail_add_quote(letter->mail, buf_bytes(&letter->title), buf_text(&when),
+                   buf_bytes(&letter->text));
+    letter->has_failed |= buf_failed(&when);
+    buf_finish(&when);
     clear(letter);
 }
 
@@ -200,12 +224,18 @@ static void add_message(struct letter *letter, const struct missed_message *mess
 static void add_body(struct letter *letter, bool includes_text)
 {
     const struct missed_digest *digest = letter->digest;
-    mail_append_site_name(letter->dispatch, &letter->text);
-    buf_printf(&letter->title,
-               digest->has_more     ? "More than %zu unread messages in %s"
-               : digest->count == 1 ? "%zu unread message in %s"
-                                    : "%zu unread messages in %s",
-               digest->count, buf_text(&letter->text));
+    mail_append_site_name(letter->writer.dispatch, &letter->text);
+    if (digest->has_more) {
+        TRANSLATE_PLURAL(&letter->title, letter->writer.language, digest->count,
+                         NN_("More than {count} unread message in {site}",
+                             "More than {count} unread messages in {site}"),
+                         "site", buf_text(&letter->text));
+    } else {
+        TRANSLATE_PLURAL(
+            &letter->title, letter->writer.language, digest->count,
+            NN_("{count} unread message in {site}", "{count} unread messages in {site}"), "site",
+            buf_text(&letter->text));
+    }
     mail_add_heading(letter->mail, buf_bytes(&letter->title));
     clear(letter);
     if (includes_text) {
@@ -216,26 +246,26 @@ static void add_body(struct letter *letter, bool includes_text)
         add_message(letter, &digest->messages[shown++]);
     }
     if (letter->has_cut_text) {
-        mail_add_paragraph(letter->mail,
-                           "Long messages are shortened. The chat has their full text.");
+        MAIL_TRANSLATE(letter->mail,
+                       N_("Long messages are shortened. The chat has their full text."));
     }
     if (includes_text && (digest->has_more || shown < digest->count)) {
-        mail_add_paragraph(letter->mail, "More messages are waiting in the chat.");
+        MAIL_TRANSLATE(letter->mail, N_("More messages are waiting in the chat."));
     }
-    mail_add_button(letter->mail, "Open the chat", letter->dispatch->options.public_url);
+    mail_add_button(letter->mail, N_("Open the chat"), letter->writer.dispatch->options.public_url);
 }
 
 /* RFC 8058. */
 static void add_unsubscribe(struct letter *letter, struct bytes key, const struct account *account)
 {
     buf_printf(&letter->url,
-               "%s" NOTIFICATIONS_STOP_PATH "?code=", letter->dispatch->options.public_url);
-    stop_code_append(letter->dispatch, key, account, &letter->url);
+               "%s" NOTIFICATIONS_STOP_PATH "?code=", letter->writer.dispatch->options.public_url);
+    stop_code_append(letter->writer.dispatch, key, account, &letter->url);
     buf_printf(&letter->text, "<%s>", buf_text(&letter->url));
     mail_add_header(letter->mail, "List-Unsubscribe", buf_text(&letter->text));
     mail_add_header(letter->mail, "List-Unsubscribe-Post", "List-Unsubscribe=One-Click");
-    mail_add_note(letter->mail, "You get this mail when messages for you stay unread.",
-                  "Unsubscribe", buf_text(&letter->url));
+    mail_add_note(letter->mail, N_("You get this mail when messages for you stay unread."),
+                  N_("Unsubscribe"), buf_text(&letter->url));
     clear(letter);
 }
 
@@ -253,8 +283,9 @@ static void set_id(struct mail *mail, struct bytes key, struct bytes user_id, ui
 int missed_letter_write(struct dispatch *dispatch, const struct account *account,
                         const struct missed_digest *digest, bool includes_text, struct mail **out)
 {
-    struct letter letter = {
-        .dispatch = dispatch, .digest = digest, .is_for_guest = account_is_guest(account)};
+    struct letter letter = {.writer = {dispatch, languages_choose(dispatch, account->id)},
+                            .digest = digest,
+                            .is_for_guest = account_is_guest(account)};
     struct buf key = {0};
     int rc = chat_get_record(dispatch->chat, RECORD_KEY(missed_key_record), &key);
     rc = rc == ERR_NOT_FOUND || (rc == 0 && key.size != NOTIFICATIONS_KEY_BYTES) ? ERR_CORRUPT : rc;
@@ -265,7 +296,8 @@ int missed_letter_write(struct dispatch *dispatch, const struct account *account
     letter.mail = rc == 0 ? mail_create(MAIL_BULK, "missed", account->email, account->id) : NULL;
     if (letter.mail != NULL) {
         set_id(letter.mail, buf_bytes(&key), account->id, digest->until_ms);
-        missed_subject_append(dispatch, digest, includes_text, &letter.mail->subject);
+        letter.mail->language = letter.writer.language;
+        missed_subject_append(&letter.writer, digest, includes_text, &letter.mail->subject);
         add_body(&letter, includes_text);
         add_unsubscribe(&letter, buf_bytes(&key), account);
     }

@@ -25,8 +25,8 @@ static size_t count_authors(const struct missed_digest *digest)
     return count;
 }
 
-static void append_most_important(struct dispatch *dispatch, const struct missed_digest *digest,
-                                  struct buf *out)
+static void append_most_important(const struct notice_writer *writer,
+                                  const struct missed_digest *digest, struct buf *out)
 {
     const struct missed_message *top = digest->messages;
     while (top->rank != top->section.rank) {
@@ -37,71 +37,66 @@ static void append_most_important(struct dispatch *dispatch, const struct missed
         count += digest->messages[i].rank == top->rank && is_same_author(&digest->messages[i], top);
     }
     if (message_is_reminder(top->content.original)) {
-        buf_append_text(out, count == 1 ? "You have a reminder" : "You have reminders");
+        TRANSLATE(out, writer->language,
+                  count == 1 ? N_("You have a reminder") : N_("You have reminders"));
         return;
     }
     struct buf author = {0};
     struct buf channel = {0};
-    notice_append_marked_author(dispatch, top->content.original, &author);
+    notice_append_marked_author(writer, top->content.original, &author);
     if (top->rank != MISSED_DIRECT) {
-        notice_append_channel(&digest->channels[top->channel].info, &channel);
+        notice_append_channel(writer, &digest->channels[top->channel].info, &channel);
     }
-    const char *who = buf_text(&author);
-    const char *where = buf_text(&channel);
-    switch (top->rank) {
-    case MISSED_DIRECT:
-        buf_printf(out, count == 1 ? "%s sent you a direct message" : "%s sent you direct messages",
-                   who);
-        break;
-    case MISSED_MENTION:
-        buf_printf(out, "%s mentioned you in %s", who, where);
-        break;
-    case MISSED_EVERYONE:
-        buf_printf(out, "%s mentioned everyone in %s", who, where);
-        break;
-    case MISSED_REPLY:
-        buf_printf(out, "%s replied in %s", who, where);
-        break;
-    case MISSED_OTHER:
-        buf_printf(out, "%s wrote in %s", who, where);
-        break;
-    }
+    const char *const texts[] = {
+        [MISSED_DIRECT] = count == 1 ? N_("{name} sent you a direct message")
+                                     : N_("{name} sent you direct messages"),
+        [MISSED_MENTION] = N_("{name} mentioned you in {channel}"),
+        [MISSED_EVERYONE] = N_("{name} mentioned everyone in {channel}"),
+        [MISSED_REPLY] = N_("{name} replied in {channel}"),
+        [MISSED_OTHER] = N_("{name} wrote in {channel}"),
+    };
+    TRANSLATE(out, writer->language, texts[top->rank], "name", buf_text(&author), "channel",
+              buf_text(&channel));
     out->failed |= buf_failed(&author) || buf_failed(&channel);
     buf_finish(&author);
     buf_finish(&channel);
 }
 
-static void append_summary(struct dispatch *dispatch, const struct missed_digest *digest,
+static void append_summary(const struct notice_writer *writer, const struct missed_digest *digest,
                            const char *site, struct buf *out)
 {
     const size_t others = count_authors(digest) - 1;
     struct buf sentence = {0};
-    append_most_important(dispatch, digest, &sentence);
+    append_most_important(writer, digest, &sentence);
     if (others == 0) {
         buf_printf(out, "%s [%s]", buf_text(&sentence), site);
     } else {
-        buf_printf(out,
-                   others == 1 ? "%s, and %zu other wrote [%s]" : "%s, and %zu others wrote [%s]",
-                   buf_text(&sentence), others, site);
+        TRANSLATE_PLURAL(out, writer->language, others,
+                         NN_("{sentence}, and {count} other wrote [{site}]",
+                             "{sentence}, and {count} others wrote [{site}]"),
+                         "sentence", buf_text(&sentence), "site", site);
     }
     out->failed |= buf_failed(&sentence);
     buf_finish(&sentence);
 }
 
-void missed_subject_append(struct dispatch *dispatch, const struct missed_digest *digest,
+void missed_subject_append(const struct notice_writer *writer, const struct missed_digest *digest,
                            bool includes_text, struct buf *out)
 {
     struct buf site = {0};
-    mail_append_site_name(dispatch, &site);
+    mail_append_site_name(writer->dispatch, &site);
     notice_cut(&site, SITE_BYTES_MAX);
     if (includes_text) {
-        append_summary(dispatch, digest, buf_text(&site), out);
+        append_summary(writer, digest, buf_text(&site), out);
+    } else if (digest->has_more) {
+        TRANSLATE_PLURAL(out, writer->language, digest->count,
+                         NN_("[{site}] More than {count} unread message",
+                             "[{site}] More than {count} unread messages"),
+                         "site", buf_text(&site));
     } else {
-        buf_printf(out,
-                   digest->has_more     ? "[%s] More than %zu unread messages"
-                   : digest->count == 1 ? "[%s] %zu unread message"
-                                        : "[%s] %zu unread messages",
-                   buf_text(&site), digest->count);
+        TRANSLATE_PLURAL(out, writer->language, digest->count,
+                         NN_("[{site}] {count} unread message", "[{site}] {count} unread messages"),
+                         "site", buf_text(&site));
     }
     out->failed |= buf_failed(&site);
     buf_finish(&site);

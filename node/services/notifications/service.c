@@ -16,8 +16,19 @@ static enum node_outcome check(const struct leader_check *leader, const struct c
     return is_allowed ? NODE_OK : NODE_FORBIDDEN;
 }
 
+static enum node_outcome check_language(const struct leader_check *leader,
+                                        const struct command *command)
+{
+    struct language_change change;
+    const bool is_allowed = language_change_decode(command->value, &change) == 0 &&
+                            leader->principal != NULL &&
+                            leader_check_is_caller(leader, change.set.user_id);
+    return is_allowed ? NODE_OK : NODE_FORBIDDEN;
+}
+
 static const struct command_rule rules[] = {
     {COMMAND_NOTIFICATIONS, .check = check, .is_open = true, .is_of_accounts = true},
+    {COMMAND_LANGUAGE, .check = check_language, .is_of_accounts = true},
     {0},
 };
 

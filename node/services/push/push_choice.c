@@ -209,6 +209,7 @@ int push_choose(const struct push_term *term, struct push_unread_cache *cache, c
     }
     rc = is_test ? 0 : find_message(&search, &out->channel);
     rc = rc == 0 ? count_unread(&search, cache, term->settings.delay_ns, &out->inbox_unread) : rc;
+    out->language = languages_choose(term->dispatch, bytes_of_text(user_id));
     out->is_for_guest = principal_is_guest(search.person.principal);
     notice_reader_close(&search.person);
     out->reason = search.reason;

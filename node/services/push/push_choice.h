@@ -24,6 +24,7 @@ struct push_choice {
     struct content content; /* without an original: a test */
     enum inbox_reason reason;
     size_t inbox_unread;
+    const struct language *language;
     bool is_for_guest;
 };
 

@@ -39,26 +39,27 @@ void push_content_make(struct dispatch *dispatch, const struct push_choice *choi
                        bool includes_text, struct buf *out)
 {
     const bool is_test = choice->content.original == NULL;
+    const struct notice_writer writer = {dispatch, choice->language};
     struct buf text = {0};
     append_place(choice, out);
     buf_printf(out, ",\"inboxUnread\":%zu,\"title\":", choice->inbox_unread);
     if (includes_text && !is_test) {
-        notice_append_title(dispatch, &choice->channel, choice->content.original, choice->reason,
+        notice_append_title(&writer, &choice->channel, choice->content.original, choice->reason,
                             &text);
     } else {
-        buf_append_text(&text, is_test ? "Test notification" : "New message");
+        TRANSLATE(&text, writer.language, is_test ? N_("Test notification") : N_("New message"));
     }
     append_cut(out, &text, MIN(TITLE_BYTES_MAX, (PUSH_CONTENT_BYTES_MAX - out->size) / 2));
     buf_append_text(out, ",\"body\":");
     if (includes_text && !is_test) {
-        notice_append_authors(dispatch, &choice->content, &text);
+        notice_append_authors(&writer, &choice->content, &text);
         buf_append_text(&text, ": ");
-        notice_append_text(dispatch, &choice->content,
+        notice_append_text(&writer, &choice->content,
                            choice->is_for_guest ? &choice->channel : NULL, BODY_BYTES_MAX, SIZE_MAX,
                            &text);
     } else {
-        buf_append_text(&text,
-                        is_test ? "Notifications reach this device." : "Open it to read it.");
+        TRANSLATE(&text, writer.language,
+                  is_test ? N_("Notifications reach this device.") : N_("Open it to read it."));
     }
     append_cut(out, &text, MIN(BODY_BYTES_MAX, PUSH_CONTENT_BYTES_MAX - out->size - 1));
     buf_append_byte(out, '}');

@@ -5,6 +5,7 @@
 #include "base/table_hash.h"
 #include "chat/accounts/account_queries.h"
 #include "dispatch/handler.h"
+#include "services/languages/languages.h"
 #include "services/mail/mail.h"
 #include "services/second_factor/second_factor.h"
 
@@ -33,20 +34,27 @@ static bool take_turn(struct factor_notices *notices, const char *user_id)
 static void write_notice(const struct work *work, bool is_added, struct mail *mail)
 {
     const char *actor = work->call->caller.principal->subject;
-    buf_printf(&mail->subject, "Your second factor for ");
-    mail_append_site_name(work->dispatch, &mail->subject);
-    buf_printf(&mail->subject, " was %s", is_added ? "added" : "removed");
+    struct buf site = {0};
+    mail_append_site_name(work->dispatch, &site);
+    mail->language = languages_choose(work->dispatch, bytes_of_text(mail->user_id));
+    TRANSLATE(&mail->subject, mail->language,
+              is_added ? N_("Your second factor for {site} was added")
+                       : N_("Your second factor for {site} was removed"),
+              "site", buf_text(&site));
+    mail->subject.failed |= buf_failed(&site);
+    buf_finish(&site);
     mail_add_heading(mail, buf_bytes(&mail->subject));
     if (is_added) {
-        mail_add_paragraph(mail, "Your account %s now needs a code from an authenticator app.",
-                           mail->user_id);
+        MAIL_TRANSLATE(mail, N_("Your account {user} now needs a code from an authenticator app."),
+                       "user", mail->user_id);
     } else {
-        mail_add_paragraph(mail, "The password alone now opens your account %s.", mail->user_id);
+        MAIL_TRANSLATE(mail, N_("The password alone now opens your account {user}."), "user",
+                       mail->user_id);
     }
     if (strcmp(actor, mail->user_id) != 0) {
-        mail_add_paragraph(mail, "The admin %s has made this change.", actor);
+        MAIL_TRANSLATE(mail, N_("The admin {name} has made this change."), "name", actor);
     }
-    mail_add_paragraph(mail, "If you did not expect this, tell an admin at once.");
+    MAIL_TRANSLATE(mail, N_("If you did not expect this, tell an admin at once."));
 }
 
 void factor_send_notice(struct work *work, const char *user_id, bool is_added,

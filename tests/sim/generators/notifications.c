@@ -11,6 +11,7 @@ struct model {
     struct {
         bool is_mail_off;
         size_t hours_size;
+        size_t tag_size;
         uint64_t done_ms;
     } people[TEAM_PEOPLE];
     uint64_t position_ms;
@@ -51,7 +52,14 @@ static bool generate(void *model, struct team_draft *draft)
         change.position_ms = sim_below(sim, 4);
         change.key = (struct bytes){memory, sizeof(memory)};
     }
-    notifications_encode_command(&change, &draft->value);
+    if (change.operation == NOTIFICATIONS_SET && sim_one_in(sim, 2)) {
+        static const char *const tags[] = {"", "de", "pt-BR"};
+        struct language_change language = {.set = change, .is_suggestion = sim_below(sim, 2)};
+        language.tag = bytes_of_text(tags[sim_below(sim, 3)]);
+        language_encode_command(&language, &draft->value);
+    } else {
+        notifications_encode_command(&change, &draft->value);
+    }
     CHECK(command_decode(buf_bytes(&draft->value), &draft->command) == 0);
     return true;
 }
@@ -70,13 +78,23 @@ static bool is_proven(const struct model *model, const struct team_entry *entry,
 
 static void follow_change(struct model *model, const struct team_entry *entry)
 {
-    struct notifications_change change;
-    CHECK(notifications_change_decode(entry->command.value, &change) == 0);
+    struct language_change language = {0};
+    const bool has_language = entry->command.kind == COMMAND_LANGUAGE;
+    CHECK((has_language ? language_change_decode(entry->command.value, &language)
+                        : notifications_change_decode(entry->command.value, &language.set)) == 0);
+    const struct notifications_change change = language.set;
     const int person = team_find_person(change.user_id);
     const bool exists = entry->before->people[person].exists &&
                         !team_has_flag(entry->before, person, ACCOUNT_IS_ERASED);
     if (change.operation == NOTIFICATIONS_SET) {
         team_expect(entry, exists ? COMMAND_OK : COMMAND_ACCOUNT_CHANGED);
+        if (exists && has_language &&
+            (language.is_suggestion == 0 || model->people[person].tag_size == 0)) {
+            model->people[person].tag_size = language.tag.size;
+        }
+        if (language.is_suggestion != 0) {
+            return;
+        }
         model->people[person].is_mail_off = exists && change.is_mail_off != 0;
         model->people[person].hours_size = exists ? change.hours.size : 0;
     } else if (change.operation == NOTIFICATIONS_STOP_MAIL) {
@@ -97,7 +115,7 @@ static void follow_change(struct model *model, const struct team_entry *entry)
 static void follow(void *context, const struct team_entry *entry)
 {
     struct model *model = context;
-    if (entry->command.kind == COMMAND_NOTIFICATIONS) {
+    if (entry->command.kind == COMMAND_NOTIFICATIONS || entry->command.kind == COMMAND_LANGUAGE) {
         follow_change(model, entry);
     }
     for (int i = 0; i < TEAM_PEOPLE; i++) {
@@ -119,12 +137,15 @@ static void compare(const void *context, const struct team_replica *replica)
         const struct reader_key reader = reader_key_of(team_person_id(i));
         struct notification_settings settings;
         struct missed_mail mail;
+        struct notification_language language;
+        CHECK(CHAT_READ(replica->chat, NULL, &language, language_record, &reader) == 0);
         CHECK(CHAT_READ(replica->chat, NULL, &settings, notification_settings_record, &reader) ==
               0);
         CHECK(CHAT_READ(replica->chat, NULL, &mail, missed_mail_record, &reader) == 0);
         if (!team_has_flag(replica->state, i, ACCOUNT_IS_ERASING) &&
             ((settings.is_mail_off != 0) != model->people[i].is_mail_off ||
              settings.hours.size != model->people[i].hours_size ||
+             language.tag.size != model->people[i].tag_size ||
              mail.done_ms != model->people[i].done_ms)) {
             sim_violation(replica->sim, "person %d has the wrong notifications on %s", i,
                           replica->name);

@@ -64,6 +64,7 @@ class User(_message.Message):
     NEEDS_SECOND_FACTOR_FIELD_NUMBER: _builtins.int
     IS_EMAIL_CONFIRMED_FIELD_NUMBER: _builtins.int
     TIME_ZONE_FIELD_NUMBER: _builtins.int
+    LANGUAGE_FIELD_NUMBER: _builtins.int
     user_id: _builtins.str
     """[a-z][a-z0-9_-]{0,31}; never changes"""
     display_name: _builtins.str
@@ -94,6 +95,7 @@ class User(_message.Message):
     is_email_confirmed: _builtins.bool
     """Only for the user and for admins. ConfirmEmail, a mailed invite or single sign-on confirms an address."""
     time_zone: _builtins.str
+    language: _builtins.str
     @_builtins.property
     def roles(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """only for the user and for admins"""
@@ -124,17 +126,22 @@ class User(_message.Message):
         needs_second_factor: _builtins.bool = ...,
         is_email_confirmed: _builtins.bool = ...,
         time_zone: _builtins.str = ...,
+        language: _builtins.str = ...,
     ) -> None: ...
-    _HasFieldArgType: _TypeAlias = _typing.Literal["claim", b"claim", "is_unclaimed", b"is_unclaimed", "status", b"status", "time_zone", b"time_zone", "zone", b"zone"]  # noqa: Y015
+    _HasFieldArgType: _TypeAlias = _typing.Literal["claim", b"claim", "is_unclaimed", b"is_unclaimed", "language", b"language", "locale", b"locale", "status", b"status", "time_zone", b"time_zone", "zone", b"zone"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["avatar_url", b"avatar_url", "claim", b"claim", "display_name", b"display_name", "email", b"email", "guest_until_unix_ms", b"guest_until_unix_ms", "has_second_factor", b"has_second_factor", "is_bot", b"is_bot", "is_disabled", b"is_disabled", "is_email_confirmed", b"is_email_confirmed", "is_erased", b"is_erased", "is_erasing", b"is_erasing", "is_external", b"is_external", "is_guest", b"is_guest", "is_name_shared", b"is_name_shared", "is_unclaimed", b"is_unclaimed", "needs_second_factor", b"needs_second_factor", "roles", b"roles", "status", b"status", "time_zone", b"time_zone", "user_id", b"user_id", "zone", b"zone"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["avatar_url", b"avatar_url", "claim", b"claim", "display_name", b"display_name", "email", b"email", "guest_until_unix_ms", b"guest_until_unix_ms", "has_second_factor", b"has_second_factor", "is_bot", b"is_bot", "is_disabled", b"is_disabled", "is_email_confirmed", b"is_email_confirmed", "is_erased", b"is_erased", "is_erasing", b"is_erasing", "is_external", b"is_external", "is_guest", b"is_guest", "is_name_shared", b"is_name_shared", "is_unclaimed", b"is_unclaimed", "language", b"language", "locale", b"locale", "needs_second_factor", b"needs_second_factor", "roles", b"roles", "status", b"status", "time_zone", b"time_zone", "user_id", b"user_id", "zone", b"zone"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_claim: _TypeAlias = _typing.Literal["is_unclaimed"]  # noqa: Y015
     _WhichOneofArgType_claim: _TypeAlias = _typing.Literal["claim", b"claim"]  # noqa: Y015
+    _WhichOneofReturnType_locale: _TypeAlias = _typing.Literal["language"]  # noqa: Y015
+    _WhichOneofArgType_locale: _TypeAlias = _typing.Literal["locale", b"locale"]  # noqa: Y015
     _WhichOneofReturnType_zone: _TypeAlias = _typing.Literal["time_zone"]  # noqa: Y015
     _WhichOneofArgType_zone: _TypeAlias = _typing.Literal["zone", b"zone"]  # noqa: Y015
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_claim) -> _WhichOneofReturnType_claim | None: ...
+    @_typing.overload
+    def WhichOneof(self, oneof_group: _WhichOneofArgType_locale) -> _WhichOneofReturnType_locale | None: ...
     @_typing.overload
     def WhichOneof(self, oneof_group: _WhichOneofArgType_zone) -> _WhichOneofReturnType_zone | None: ...
 
@@ -532,6 +539,7 @@ class CreateInviteRequest(_message.Message):
     GUEST_UNTIL_UNIX_MS_FIELD_NUMBER: _builtins.int
     EMAIL_FIELD_NUMBER: _builtins.int
     IS_MAILED_FIELD_NUMBER: _builtins.int
+    LANGUAGE_FIELD_NUMBER: _builtins.int
     max_uses: _builtins.int
     """0 means 1"""
     ttl_ms: _builtins.int
@@ -546,6 +554,8 @@ class CreateInviteRequest(_message.Message):
     """the invite then has one use, and gives the account this address"""
     is_mailed: _builtins.bool
     """mail the link to `email`, or with user_id to that account's address"""
+    language: _builtins.str
+    """of the mail, as a BCP 47 tag; empty: the account's, or else defaults.language"""
     @_builtins.property
     def roles(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
         """of the new accounts"""
@@ -566,10 +576,11 @@ class CreateInviteRequest(_message.Message):
         guest_until_unix_ms: _builtins.int = ...,
         email: _builtins.str = ...,
         is_mailed: _builtins.bool = ...,
+        language: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_ids", b"channel_ids", "email", b"email", "guest_until_unix_ms", b"guest_until_unix_ms", "is_guest", b"is_guest", "is_mailed", b"is_mailed", "max_uses", b"max_uses", "roles", b"roles", "ttl_ms", b"ttl_ms", "user_id", b"user_id"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["channel_ids", b"channel_ids", "email", b"email", "guest_until_unix_ms", b"guest_until_unix_ms", "is_guest", b"is_guest", "is_mailed", b"is_mailed", "language", b"language", "max_uses", b"max_uses", "roles", b"roles", "ttl_ms", b"ttl_ms", "user_id", b"user_id"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -2043,10 +2054,13 @@ class NotificationSettings(_message.Message):
     IS_MAIL_OFF_FIELD_NUMBER: _builtins.int
     TIME_ZONE_FIELD_NUMBER: _builtins.int
     HOURS_FIELD_NUMBER: _builtins.int
+    LANGUAGE_FIELD_NUMBER: _builtins.int
     is_mail_off: _builtins.bool
     """no mail about missed messages"""
     time_zone: _builtins.str
     """an IANA name, such as "Europe/Berlin" """
+    language: _builtins.str
+    """A BCP 47 tag, such as "pt-BR", for the web UI, mail and push. Setting "" keeps it, and "und" clears it."""
     @_builtins.property
     def hours(self) -> _containers.RepeatedCompositeFieldContainer[Global___NotificationHours]:
         """push, sound and mail happen only inside these; empty: always"""
@@ -2057,10 +2071,11 @@ class NotificationSettings(_message.Message):
         is_mail_off: _builtins.bool = ...,
         time_zone: _builtins.str = ...,
         hours: _abc.Iterable[Global___NotificationHours] | None = ...,
+        language: _builtins.str = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _Never  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["hours", b"hours", "is_mail_off", b"is_mail_off", "time_zone", b"time_zone"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["hours", b"hours", "is_mail_off", b"is_mail_off", "language", b"language", "time_zone", b"time_zone"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 
@@ -2071,16 +2086,20 @@ class SetNotificationsRequest(_message.Message):
     DESCRIPTOR: _descriptor.Descriptor
 
     SETTINGS_FIELD_NUMBER: _builtins.int
+    IS_LANGUAGE_SUGGESTION_FIELD_NUMBER: _builtins.int
+    is_language_suggestion: _builtins.bool
+    """Stores only the language, and only if the account has none and the cluster uses command format 12."""
     @_builtins.property
     def settings(self) -> Global___NotificationSettings: ...
     def __init__(
         self,
         *,
         settings: Global___NotificationSettings | None = ...,
+        is_language_suggestion: _builtins.bool = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["settings", b"settings"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["settings", b"settings"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["is_language_suggestion", b"is_language_suggestion", "settings", b"settings"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     def WhichOneof(self, oneof_group: _Never) -> None: ...
 

@@ -1,0 +1,1 @@
+raftogram_module(languages DEPS base)

@@ -1,0 +1,76 @@
+/* Looks texts up, and fills their placeholders. */
+#include "languages/languages.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#define LEFT_TO_RIGHT_MARK "\xe2\x80\x8e"
+#define RIGHT_TO_LEFT_MARK "\xe2\x80\x8f"
+
+static const char *find(const struct language *language, const char *key, char form,
+                        const char *english)
+{
+    for (const struct language_entry *entry = language->entries; entry->key != NULL; entry++) {
+        if ((entry->form == form || entry->form == 'o') && strcmp(entry->key, key) == 0) {
+            return entry->text; /* 'o' is a key's last form */
+        }
+    }
+    return english;
+}
+
+const char *language_text(const struct language *language, const char *text)
+{
+    return find(language, text, 'o', text);
+}
+
+static const char *value_of(struct bytes name, const char *const *values, const char *count)
+{
+    for (; values[0] != NULL; values += 2) {
+        if (bytes_equal(name, bytes_of_text(values[0]))) {
+            return values[1];
+        }
+    }
+    return count;
+}
+
+/* People copy ids and addresses out of mails, so a direction mark stands only where it is needed: a
+ * Latin name must not decide a sentence's direction, and "#general" must keep its sign in front. */
+static void fill(struct buf *out, const struct language *language, const char *pattern,
+                 const char *const *values, const char *count)
+{
+    if (language->is_right_to_left && pattern[0] == '{') {
+        buf_append_text(out, RIGHT_TO_LEFT_MARK);
+    }
+    for (;;) {
+        const size_t size = strcspn(pattern, "{|");
+        const char *end = pattern[size] == '{' ? strchr(pattern + size, '}') : NULL;
+        buf_append(out, pattern, size);
+        if (end == NULL) {
+            return;
+        }
+        const char *name = pattern + size + 1;
+        const char *value = value_of((struct bytes){name, (size_t)(end - name)}, values, count);
+        if (language->is_right_to_left && (value[0] == '#' || value[0] == '@') &&
+            isalnum((unsigned char)value[1])) {
+            buf_append_text(out, LEFT_TO_RIGHT_MARK);
+        }
+        buf_append_text(out, value);
+        pattern = end + 1;
+    }
+}
+
+void language_append(struct buf *out, const struct language *language, const char *const *arguments)
+{
+    fill(out, language, language_text(language, arguments[0]), arguments + 1, "");
+}
+
+void language_append_plural(struct buf *out, const struct language *language, size_t count,
+                            const char *const *arguments)
+{
+    const char form = language->forms[count < LANGUAGE_COUNTS ? count : 100 + count % 100];
+    char digits[24];
+    (void)snprintf(digits, sizeof(digits), "%zu", count);
+    fill(out, language, find(language, arguments[1], form, arguments[count != 1]), arguments + 2,
+         digits);
+}
