@@ -16,7 +16,7 @@ import sys
 
 # Lowest first. Parts of one layer do not know each other. The scripts at the top that are not listed come last.
 LAYERS = [
-    {"raftogram.js", "vendor"},
+    {"languages", "raftogram.js", "vendor"},
     {"store"},
     {"lib", "references.js"},
     {"backups"},

@@ -15,7 +15,7 @@ import { promptly, whenConnected } from './connection.js';
  * @property {(cursor: string, text: string) => Promise<Page<Item>>} load may return few items, or none, before the end
  * @property {(text: string) => Item[]} [known] are shown while the first page waits
  * @property {(item: Item) => HTMLElement} rowOf
- * @property {string} noun for counting the rows
+ * @property {(count: number) => string} countText such as "12 channels"
  * @property {(text: string) => string} emptyText
  * @property {{label: string, placeholder: string}} [search]
  * @property {HTMLElement} [filter] stands below the search box. A change in it reloads the list.

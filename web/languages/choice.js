@@ -1,0 +1,24 @@
+// Chooses the language of this document: the user's own, or else the browser's.
+import { LANGUAGES } from './shipped.js';
+
+export const LANGUAGE_KEY = 'raftogram.language';
+
+/** @param {string} tag */
+export const baseOf = (tag) => tag.split('-')[0].toLowerCase();
+
+/** @param {string} tag */
+export const catalogFor = (tag) =>
+  LANGUAGES.find((own) => own.toLowerCase() === tag.toLowerCase()) ?? LANGUAGES.find((own) => baseOf(own) === baseOf(tag));
+
+export const browserTags = (globalThis.document && globalThis.navigator?.languages) ?? [];
+
+/** @param {string} tag the user's, or '' */
+export const languageFor = (tag) => [tag, ...browserTags].map(catalogFor).find(Boolean) ?? 'en';
+
+export function storedTag() {
+  try {
+    return window.localStorage.getItem(LANGUAGE_KEY) ?? '';
+  } catch {
+    return '';
+  }
+}

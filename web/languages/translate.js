@@ -1,0 +1,81 @@
+// Texts in the reader's language (docs/design/languages.md). Modules that import this run once the catalog is there.
+// ./do generate extracts the texts, so each is one literal in single quotes. "Archive|verb" adds a context.
+import { baseOf, browserTags, languageFor, storedTag } from './choice.js';
+import { RIGHT_TO_LEFT } from './shipped.js';
+
+/** @typedef {Record<string, string | number | undefined>} Values */
+/** @typedef {Record<string, string | number | Node | undefined>} PartValues */
+/** @typedef {Record<string, string | Record<string, string>>} Catalog */
+
+const TRIES_MAX = 8; // behind a load balancer, the next request may reach a node that has the version
+const PATIENCE_MS = 20000; // then English is better than an empty screen
+
+/** @type {(tag: string) => Promise<Catalog | null>} */
+async function load(tag) {
+  const signal = AbortSignal.timeout(PATIENCE_MS);
+  let found = null;
+  for (let tries = 0; !found && tries < TRIES_MAX; tries += 1) {
+    found = await fetch(new URL(`${tag}.json`, import.meta.url), { signal }).then((response) => (response.ok ? response.json() : null)).catch(() => null);
+  }
+  return found;
+}
+
+export const wantedLanguage = languageFor(storedTag());
+const catalog = wantedLanguage === 'en' ? null : await load(wantedLanguage);
+export const language = catalog ? wantedLanguage : 'en';
+export const isRightToLeft = RIGHT_TO_LEFT.includes(language);
+
+function chooseLocale() {
+  try {
+    const { locale: own, hourCycle } = new Intl.DateTimeFormat(undefined, { hour: 'numeric' }).resolvedOptions();
+    return `${new Intl.Locale([own, ...browserTags].find((tag) => baseOf(tag) === baseOf(language)) ?? language, { hourCycle })}`;
+  } catch {
+    return language; // the browser's tag is malformed
+  }
+}
+
+/** For dates and numbers: the language, in the browser's region if that fits, and with its 12 or 24 hours. */
+export const locale = chooseLocale();
+
+const numbers = new Intl.NumberFormat(locale);
+const plurals = new Intl.PluralRules(language);
+
+/** @type {(number: number) => string} */
+export const numberText = (number) => numbers.format(number);
+
+/** @type {(text: string, values?: PartValues, key?: string, form?: string) => (string | Node)[]} For a text with elements. */
+export function tParts(text, values = {}, key = text, form = 'other') {
+  const entry = catalog?.[key];
+  const pattern = (typeof entry === 'string' ? entry : entry?.[form] || entry?.other) || text.split('|')[0];
+  return pattern.split(/\{(\w+)\}/).map((piece, i) => {
+    const value = i % 2 ? values[piece] : piece;
+    if (typeof value === 'object') return value;
+    return i % 2 && isRightToLeft ? `\u2068${value}\u2069` : `${value}`;
+  }).filter(Boolean);
+}
+
+/** @type {(one: string, other: string, count: number, values?: PartValues) => (string | Node)[]} */
+export const tnParts = (one, other, count, values) =>
+  tParts(count === 1 ? one : other, { count: numberText(count), ...values }, other, plurals.select(count));
+
+/** @type {(text: string, values?: Values) => string} */
+export const t = (text, values) => tParts(text, values).join('');
+
+/** @type {(one: string, other: string, count: number, values?: Values) => string} */
+export const tn = (...all) => tnParts(...all).join('');
+
+/** @type {(items: string[], type?: Intl.ListFormatType) => string} "A, B and C"; with 'disjunction', "A, B or C". */
+export const listText = (items, type) => new Intl.ListFormat(catalog ? locale : 'en-GB', { type }).format(items);
+
+/** @type {(items: string[]) => string} "A, B, C" */
+export const commaList = (items) => items.join(t(', |between the items of a list'));
+
+/** Call it before anything is added to the document, whose texts are all in the catalog. */
+export function translateDocument() {
+  for (const element of catalog ? document.body.querySelectorAll('*') : []) {
+    for (const node of [...element.childNodes, ...element.attributes]) {
+      if (/^(#text|aria-label|title|placeholder)$/.test(node.nodeName)) node.nodeValue = `${node.nodeValue}`.replace(/\S(.*\S)?/, (text) => t(text));
+    }
+  }
+  Object.assign(document.documentElement, { lang: language, dir: isRightToLeft ? 'rtl' : 'ltr' });
+}
