@@ -1,5 +1,6 @@
 // The rows that only this user sees in the open channel: private answers, and commands that wait for a response.
 import { progressOf } from './buttons.js';
+import { t } from '../languages/translate.js';
 import { icon, make, setText } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { memory } from '../lib/memory.js';
@@ -17,7 +18,7 @@ const COMMAND_MAX = 200; // characters that are shown
 const keyOf = ({ channelId, message }) => `${channelId}/${message.sequence}`;
 
 /** @param {() => void} dismiss */
-const noteOf = (dismiss) => make('div', { class: 'private-note' }, icon('lock'), make('span', {}, 'Only visible to you'), button('Dismiss', dismiss, 'text-button'));
+const noteOf = (dismiss) => make('div', { class: 'private-note' }, icon('lock'), make('span', {}, t('Only visible to you')), button(t('Dismiss'), dismiss, 'text-button'));
 
 export class AnswerRows {
   #timeline;
@@ -55,7 +56,7 @@ export class AnswerRows {
     fillMessage(element, { view, place: { channelId, shownIn }, isOwn: false, may: null, me: memory.subject, quote: null, threadLink: '', isErased: false, flags: '' });
     setText(element.querySelector('time'), dayAndTime(unixMs)); // no line for a day precedes it
     const interaction = this.#interactions.all.find(({ stored }) => stored?.channelId === channelId && stored.sequence === cause);
-    return { element, unixMs, thread: Number(message.aboutThreadSequence ?? interaction?.thread ?? 0), words: `${nameText(message.authorId)}, only visible to you: ${view.message.text ?? ''}` };
+    return { element, unixMs, thread: Number(message.aboutThreadSequence ?? interaction?.thread ?? 0), words: t('{name}, only visible to you: {text}', { name: nameText(message.authorId), text: view.message.text ?? '' }) };
   }
 
   /** @param {Answer} answer */

@@ -1,5 +1,6 @@
 // The admin's area: the list of apps, "Add an app", and the commands on a bot's page.
 import { USERNAME_RULE, newUsernameInput, roleChoice } from '../accounts/account_fields.js';
+import { t } from '../languages/translate.js';
 import { backHead } from '../lib/back_head.js';
 import { commandEditor } from './command_editor.js';
 import { confirmed } from '../lib/confirm.js';
@@ -16,8 +17,8 @@ import { whenConnected } from '../lib/connection.js';
 /** @typedef {import('../admin/admin_account.js').Admin} Admin */
 /** @typedef {import('../admin/admin_account.js').Show} Show */
 
-const SLACK_OFF = 'Slack’s API is turned off on this server, so a Slack bot cannot connect yet. Ask whoever runs your servers to set slack.enabled to true.';
-const URL_IGNORED = 'Many Slack apps ignore SLACK_API_URL, and would send this token to slack.com. Before you start one, point it here, as shown below.';
+const SLACK_OFF = t('Slack’s API is turned off on this server, so a Slack bot cannot connect yet. Ask whoever runs your servers to set slack.enabled to true.');
+const URL_IGNORED = t('Many Slack apps ignore SLACK_API_URL, and would send this token to slack.com. Before you start one, point it here, as shown below.');
 const NO_FEATURES = { shortcuts: [], hasHome: false, isAssistant: false };
 
 /** @param {Client} client */
@@ -40,9 +41,9 @@ function preloadSteps(root) {
   /** @type {(label: string, text: string) => HTMLElement[]} */
   const step = (label, text) => [make('p', {}, label), make('pre', { dir: 'ltr' }, text)];
   return make('div', { class: 'app-preload' },
-    ...step('For a program in Node.js, first run:', `curl -fO ${root}slack/preload.cjs\nexport NODE_OPTIONS="--require $PWD/preload.cjs"`),
-    ...step('For one in Python:', `curl -f --create-dirs -o preload/sitecustomize.py ${root}slack/sitecustomize.py\nexport PYTHONPATH="$PWD/preload"`),
-    make('p', {}, 'In other languages, set the URL in its code, as “Slack apps” in the manual shows.'));
+    ...step(t('For a program in Node.js, first run:'), `curl -fO ${root}slack/preload.cjs\nexport NODE_OPTIONS="--require $PWD/preload.cjs"`),
+    ...step(t('For one in Python:'), `curl -f --create-dirs -o preload/sitecustomize.py ${root}slack/sitecustomize.py\nexport PYTHONPATH="$PWD/preload"`),
+    make('p', {}, t('In other languages, set the URL in its code, as “Slack apps” in the manual shows.')));
 }
 
 /**
@@ -68,14 +69,14 @@ async function tryOut(client, { commands, features }) {
  * @returns {Promise<HTMLElement>}
  */
 async function newVariables(client, userId) {
-  const { token } = await client.call('CreateToken', { name: 'App', ttlMs: 0, userId }, CALL_OPTIONS);
+  const { token } = await client.call('CreateToken', { name: 'App', ttlMs: 0, userId }, CALL_OPTIONS); // not translated: stored
   const publicUrl = client.hello?.publicUrl;
   const root = publicUrl ? new URL('.', String(publicUrl)) : new URL('../', import.meta.url);
   const text = `SLACK_API_URL=${new URL('slack/api/', root)}\nSLACK_BOT_TOKEN=xoxb-${token}\nSLACK_APP_TOKEN=xapp-${token}\n`;
-  const variables = make('pre', { id: 'app-variables' }, text);
+  const variables = make('pre', { id: 'app-variables', dir: 'ltr' }, text);
   return make('div', { class: 'secret' },
     make('p', { class: 'app-warning' }, URL_IGNORED),
-    make('p', {}, 'Start the app with these environment variables. Copy them now: they are not shown again.'),
+    make('p', {}, t('Start the app with these environment variables. Copy them now: they are not shown again.')),
     variables, copyButton(text, () => window.getSelection()?.selectAllChildren(variables)), preloadSteps(root), slackWarning(client));
 }
 
@@ -95,9 +96,9 @@ async function createBot(client, bot) {
     const user = directory.account(bot.userId);
     if (error.reason !== 'USER_EXISTS' || !user?.isBot || user.isDisabled) throw error;
     return await confirmed({
-      title: `Continue with ${nameText(user.userId)}?`,
-      text: 'This bot exists already. It gets a new token, and these commands replace any that it has. Its name and roles stay.',
-      action: 'Continue',
+      title: t('Continue with {name}?', { name: nameText(user.userId) }),
+      text: t('This bot exists already. It gets a new token, and these commands replace any that it has. Its name and roles stay.'),
+      action: t('Continue'),
     }) ? user : null;
   }
 }
@@ -108,18 +109,18 @@ async function createBot(client, bot) {
  * @param {() => void} onBack
  */
 function showNewApp({ client, allRoles }, show, onBack) {
-  const head = backHead(onBack, null, 'Add an app');
-  const name = input('app-name', { autocomplete: 'off', dir: 'auto', placeholder: 'Deploy bot' });
+  const head = backHead(onBack, null, t('Add an app'));
+  const name = input('app-name', { autocomplete: 'off', dir: 'auto', placeholder: t('Deploy bot|example of a name') });
   const userId = newUsernameInput('app-username', 'off');
-  userId.placeholder = 'deploy';
+  userId.placeholder = 'deploy'; // not translated: a username
   const roles = roleChoice(allRoles, fittingRoles(allRoles));
   const account = make('fieldset', { class: 'app-account' },
-    make('div', { class: 'field-pair' }, field('Display name', name), field('Username', userId, USERNAME_RULE)),
-    make('details', { open: roles.read().length === 0 ? '' : null }, make('summary', {}, 'Choose roles'), roles.element));
+    make('div', { class: 'field-pair' }, field(t('Display name'), name), field(t('Username'), userId, USERNAME_RULE)),
+    make('details', { open: roles.read().length === 0 ? '' : null }, make('summary', {}, t('Choose roles')), roles.element));
   let commands = commandEditor([]);
   /** @type {User | null} */
   let bot = null;
-  const manifestInput = manifestField('optional; in JSON or YAML', (manifest) => {
+  const manifestInput = manifestField(t('optional; in JSON or YAML'), (manifest) => {
     if (!bot) { // an input shows its default until the admin types in it
       name.defaultValue = manifest.displayName;
       userId.defaultValue = manifest.botId;
@@ -132,8 +133,8 @@ function showNewApp({ client, allRoles }, show, onBack) {
   const action = async () => {
     const manifest = await manifestInput.read();
     const listed = commands.read();
-    if (!userId.value) throw new Error('Enter a username for the app.');
-    if (!bot && roles.read().length === 0) throw new Error('Choose a role. Without one, the app cannot read or write in public channels.');
+    if (!userId.value) throw new Error(t('Enter a username for the app.'));
+    if (!bot && roles.read().length === 0) throw new Error(t('Choose a role. Without one, the app cannot read or write in public channels.'));
     await directory.load(userId.value, 0);
     const isNew = !directory.account(userId.value);
     const features = manifest?.features ?? (manifest && !isNew ? NO_FEATURES : undefined);
@@ -143,15 +144,15 @@ function showNewApp({ client, allRoles }, show, onBack) {
     account.disabled = true;
     const botId = bot.userId;
     /** @type {(what: string) => (error: unknown) => never} */
-    const unfinished = (what) => (error) => { throw new Error(`The bot exists, but ${what}. ${describe(error)} Choose “Add app” again to finish.`); };
-    await client.call('SetCommands', { botId, commands: listed }, CALL_OPTIONS).catch(unfinished('its commands are not saved'));
-    if (features) await client.call('SetAppFeatures', { botId, features }, CALL_OPTIONS).catch(unfinished('its features are not saved'));
-    const variables = await newVariables(client, botId).catch(unfinished('it has no token yet'));
+    const unfinished = (what) => (error) => { throw new Error(`${what} ${describe(error)} ${t('Choose “Add app” again to finish.')}`); };
+    await client.call('SetCommands', { botId, commands: listed }, CALL_OPTIONS).catch(unfinished(t('The bot exists, but its commands are not saved.')));
+    if (features) await client.call('SetAppFeatures', { botId, features }, CALL_OPTIONS).catch(unfinished(t('The bot exists, but its features are not saved.')));
+    const variables = await newVariables(client, botId).catch(unfinished(t('The bot exists, but it has no token yet.')));
     const added = backHead(onBack, avatar(botId), nameElement(botId, { withId: true }));
-    show([added.element, section('The app is ready', '', variables, manifestNotes(manifest))]);
+    show([added.element, section(t('The app is ready'), '', variables, manifestNotes(manifest))]);
     variables.querySelector('button')?.focus();
   };
-  show([head.element, make('section', { class: 'part' }, slackWarning(client), form({ id: 'app-form', submit: 'Add app', action }, manifestInput.element, account, commands.element))]);
+  show([head.element, make('section', { class: 'part' }, slackWarning(client), form({ id: 'app-form', submit: t('Add app'), action }, manifestInput.element, account, commands.element))]);
   head.focus();
 }
 
@@ -162,27 +163,27 @@ function showNewApp({ client, allRoles }, show, onBack) {
  */
 export function appsSection(admin, show, { onBack, onChoose }) {
   const list = make('ul', { class: 'rows', id: 'app-list' });
-  const status = make('p', { class: 'part-note', role: 'status' }, 'Loading…');
+  const status = make('p', { class: 'part-note', role: 'status' }, t('Loading…'));
   /** @param {string} botId */
   const choose = async (botId) => {
     await directory.load(botId);
     const bot = directory.account(botId);
     if (bot) onChoose(bot);
-    else setText(status, 'That account could not be loaded. Try again.');
+    else setText(status, t('That account could not be loaded. Try again.'));
   };
   whenConnected(status, () => admin.client.call('ListCommands', { withApps: true }, CALL_OPTIONS)).then(({ commands, apps }) => {
     const botIds = apps?.botIds ?? [];
     for (const botId of botIds) {
       const choice = button('', () => choose(botId), 'row-button');
       const names = commands.filter((command) => command.botId === botId).map(({ name }) => `/${name}`);
-      choice.append(avatar(botId), make('span', { class: 'row-text' }, nameElement(botId), ' ', make('small', {}, names.join(' ') || 'No commands')));
+      choice.append(avatar(botId), make('span', { class: 'row-text' }, nameElement(botId), ' ', make('small', { dir: 'auto' }, names.join(' ') || t('No commands'))));
       list.append(make('li', {}, choice));
     }
-    setText(status, botIds.length === 0 ? 'There is no app yet.' : '');
-  }, (error) => setText(status, `The list could not be loaded. ${describe(error)}`));
-  const add = button('Add an app', () => showNewApp(admin, show, onBack), 'button primary');
+    setText(status, botIds.length === 0 ? t('There is no app yet.') : '');
+  }, (error) => setText(status, `${t('The list could not be loaded.')} ${describe(error)}`));
+  const add = button(t('Add an app'), () => showNewApp(admin, show, onBack), 'button primary');
   add.id = 'add-app-button';
-  return make('div', { class: 'part' }, make('div', { class: 'list-head' }, section('Apps', 'An app is a bot with commands and buttons, such as one that was written for Slack.'), add), list, status);
+  return make('div', { class: 'part' }, make('div', { class: 'list-head' }, section(t('Apps'), t('An app is a bot with commands and buttons, such as one that was written for Slack.')), add), list, status);
 }
 
 /**
@@ -191,32 +192,32 @@ export function appsSection(admin, show, { onBack, onChoose }) {
  * @param {string} botId
  */
 export function appSections(client, botId) {
-  const content = make('div', {}, make('p', { class: 'part-note', role: 'status' }, 'Loading…'));
+  const content = make('div', {}, make('p', { class: 'part-note', role: 'status' }, t('Loading…')));
   /** @param {import('./command_editor.js').Command[]} commands */
   const showCommands = (commands) => {
     const editor = commandEditor(commands);
-    const action = () => client.call('SetCommands', { botId, commands: editor.read() }, CALL_OPTIONS).then(() => 'Saved.');
-    content.replaceChildren(form({ id: 'commands-form', submit: 'Save commands', action, look: '' }, editor.element));
+    const action = () => client.call('SetCommands', { botId, commands: editor.read() }, CALL_OPTIONS).then(() => t('Saved.'));
+    content.replaceChildren(form({ id: 'commands-form', submit: t('Save commands'), action, look: '' }, editor.element));
   };
   whenConnected(content.firstChild, () => client.call('ListCommands', {}, CALL_OPTIONS)).then(
     ({ commands }) => showCommands(commands.filter((command) => command.botId === botId)),
-    (error) => setText(content.firstChild, `The commands could not be loaded. ${describe(error)}`));
-  const manifestInput = manifestField('in JSON or YAML');
+    (error) => setText(content.firstChild, `${t('The commands could not be loaded.')} ${describe(error)}`));
+  const manifestInput = manifestField(t('in JSON or YAML'));
   const applyManifest = async () => {
     const manifest = await manifestInput.read();
-    if (!manifest) throw new Error('Paste a manifest, or choose its file.');
+    if (!manifest) throw new Error(t('Paste a manifest, or choose its file.'));
     const { commands, features = NO_FEATURES } = manifest;
     await tryOut(client, { features });
     await client.call('SetCommands', { botId, commands }, CALL_OPTIONS);
     showCommands(commands);
     await client.call('SetAppFeatures', { botId, features }, CALL_OPTIONS);
-    return 'The app is updated.';
+    return t('The app is updated.');
   };
   return [
-    section('App', 'Saving commands, even none, makes this bot an app, which can find people and write to them directly. A bot that was written for Slack cannot list its commands itself.', content),
-    section('Manifest', 'A manifest replaces the app’s commands, shortcuts, Home and assistant. Its name, roles and tokens stay.',
-      form({ id: 'manifest-form', submit: 'Apply manifest', action: applyManifest, look: '' }, manifestInput.element)),
-    section('Environment variables', 'For a bot that was written for Slack. This creates a token that never expires.',
-      form({ id: 'variables-form', submit: 'Create variables', action: () => newVariables(client, botId), look: '' })),
+    section(t('App'), t('Saving commands, even none, makes this bot an app, which can find people and write to them directly. A bot that was written for Slack cannot list its commands itself.'), content),
+    section(t('Manifest'), t('A manifest replaces the app’s commands, shortcuts, Home and assistant. Its name, roles and tokens stay.'),
+      form({ id: 'manifest-form', submit: t('Apply manifest'), action: applyManifest, look: '' }, manifestInput.element)),
+    section(t('Environment variables'), t('For a bot that was written for Slack. This creates a token that never expires.'),
+      form({ id: 'variables-form', submit: t('Create variables'), action: () => newVariables(client, botId), look: '' })),
   ];
 }

@@ -1,4 +1,5 @@
 // Draws the buttons of a bot's message, with the state of the user's presses.
+import { t } from '../languages/translate.js';
 import { withVisibleControls } from '../lib/bidi.js';
 import { confirmed } from '../lib/confirm.js';
 import { make, setText } from '../lib/dom.js';
@@ -23,10 +24,10 @@ export const isPending = (interaction) => interaction?.state === 'sending' || in
  * @param {Pick<Interaction, 'state' | 'botId' | 'error'>} interaction
  */
 export function progressOf({ state, botId, error }) {
-  if (state === 'failed') return `That did not work: ${explain(error)}.`;
+  if (state === 'failed') return t('That did not work: {reason}.', { reason: explain(error) });
   if (state === 'sending' && !tab.isConnected) return WAITING;
-  if (state === 'silent') return `${nameText(botId)} has not responded yet. It may not be running.`;
-  return state === 'answered' ? '' : `Waiting for ${nameText(botId)}…`;
+  if (state === 'silent') return t('{app} has not responded yet. It may not be running.', { app: nameText(botId) });
+  return state === 'answered' ? '' : t('Waiting for {app}…', { app: nameText(botId) });
 }
 
 export class Buttons {
@@ -58,7 +59,7 @@ export class Buttons {
     status.dataset.state = last?.state ?? '';
     // A card, such as a search result, has no place for the answer.
     const isElsewhere = last?.stored && place.isCard && this.#answers.follows(last.stored);
-    setText(status, !last ? '' : isElsewhere ? `${nameText(last.botId)} has answered you privately. Open the message to read the answer in its channel.` : progressOf(last));
+    setText(status, !last ? '' : isElsewhere ? t('{app} has answered you privately. Open the message to read the answer in its channel.', { app: nameText(last.botId) }) : progressOf(last));
   }
 
   /**
@@ -79,18 +80,18 @@ export class Buttons {
         // Where blocks were stored as text, the id has the text of `confirm`.
         const asked = /^button-\d+\?([^]*)/.exec(actionId);
         if (asked && !await confirmed({
-          title: 'Are you sure?', quote: withVisibleControls(asked[1]), text: `The app ${nameText(message.authorId)} asks you to confirm this.`, action: text,
+          title: t('Are you sure?'), quote: withVisibleControls(asked[1]), text: t('The app {app} asks you to confirm this.', { app: nameText(message.authorId) }), action: text,
         })) return;
         this.#interactions.press(place, message, actionId);
       });
       return { actionId, button };
     });
-    const element = make('div', { class: 'bot-buttons' }, make('div', { role: 'group', 'aria-label': 'Buttons' }, ...buttons.map(({ button }) => button)), status);
+    const element = make('div', { class: 'bot-buttons' }, make('div', { role: 'group', 'aria-label': t('Buttons') }, ...buttons.map(({ button }) => button)), status);
     const refresh = () => {
       const isArchived = this.isArchived(place);
       for (const { actionId, button } of buttons) {
         button.disabled = isArchived;
-        button.title = isArchived ? 'This channel is archived.' : '';
+        button.title = isArchived ? t('This channel is archived.') : '';
         button.ariaDisabled = isPending(pressOf(actionId)) ? 'true' : null; // `disabled` would drop the focus
       }
       this.showProgress(status, key, place);

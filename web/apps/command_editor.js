@@ -1,5 +1,6 @@
 // The fields in which an admin lists an app's commands.
 import { COMMANDS } from '../compose/commands.js';
+import { t } from '../languages/translate.js';
 import { icon, make } from '../lib/dom.js';
 import { button, field, input } from '../lib/forms.js';
 
@@ -13,10 +14,10 @@ const TEXT_BYTES_MAX = 256;
  * @param {string} name
  */
 function check(commands, name) {
-  if (!name) throw new Error('Every command needs a name.');
-  if (!/^[a-z0-9][a-z0-9_-]{0,31}$/.test(name)) throw new Error(`“${name}” cannot be a command. Use up to 32 lowercase letters, digits, - and _, and begin with a letter or a digit.`);
-  if (COMMANDS.some((own) => own.name === name && !own.yieldsToApp)) throw new Error(`/${name} is a command of the chat itself. Choose another name.`);
-  if (commands.filter((other) => other.name === name).length > 1) throw new Error(`/${name} is listed twice.`);
+  if (!name) throw new Error(t('Every command needs a name.'));
+  if (!/^[a-z0-9][a-z0-9_-]{0,31}$/.test(name)) throw new Error(t('“{name}” cannot be a command. Use up to 32 lowercase letters, digits, - and _, and begin with a letter or a digit.', { name }));
+  if (COMMANDS.some((own) => own.name === name && !own.yieldsToApp)) throw new Error(t('{command} is a command of the chat itself. Choose another name.', { command: `/${name}` }));
+  if (commands.filter((other) => other.name === name).length > 1) throw new Error(t('{command} is listed twice.', { command: `/${name}` }));
 }
 
 /**
@@ -38,12 +39,12 @@ export function commandEditor(initial) {
       add.hidden = false;
       add.focus();
     }, 'icon-button');
-    remove.setAttribute('aria-label', 'Remove command');
+    remove.setAttribute('aria-label', t('Remove command'));
     remove.append(icon('delete'));
-    list.append(make('li', {}, part('name', 'Command', '/deploy'), part('hint', 'Usage hint', 'SERVICE [VERSION]'), part('description', 'Description', 'Deploy a service'), remove));
+    list.append(make('li', {}, part('name', t('Command'), '/deploy'), part('hint', t('Usage hint'), t('SERVICE [VERSION]|example of a usage hint')), part('description', t('Description'), t('Deploy a service|example of a description')), remove));
     add.hidden = list.children.length >= COMMANDS_MAX;
   };
-  const add = button('Add a command', () => {
+  const add = button(t('Add a command'), () => {
     addRow();
     list.lastElementChild.querySelector('input').focus();
   }, 'text-button');
@@ -56,5 +57,5 @@ export function commandEditor(initial) {
     for (const { name } of commands) check(commands, name);
     return commands;
   };
-  return { element: make('fieldset', { class: 'command-editor' }, make('legend', {}, 'Commands'), list, add), read };
+  return { element: make('fieldset', { class: 'command-editor' }, make('legend', {}, t('Commands')), list, add), read };
 }

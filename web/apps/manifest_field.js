@@ -1,5 +1,6 @@
 // The field for a Slack app's manifest. The node reads it, with the reader that raftogramctl has.
 import { loadSession } from '../accounts/session.js';
+import { commaList, t } from '../languages/translate.js';
 import { make } from '../lib/dom.js';
 import { CALL_OPTIONS, button, field } from '../lib/forms.js';
 
@@ -17,8 +18,8 @@ const TYPING_PAUSE_MS = 300;
 
 /** @type {Record<string, string>} */
 const PROBLEMS = {
-  unknown_method: 'This server is too old to read a manifest. List the commands instead.',
-  not_found: 'Reading a manifest needs Slack’s API, which is turned off on this server.',
+  unknown_method: t('This server is too old to read a manifest. List the commands instead.'),
+  not_found: t('Reading a manifest needs Slack’s API, which is turned off on this server.'),
 };
 
 /**
@@ -32,30 +33,30 @@ async function validate(manifest) {
   if (result.ok) return result.app;
   const detail = result.response_metadata?.messages?.[0].replace('[ERROR] ', '');
   throw new Error(PROBLEMS[result.error]
-    ?? (detail ? `This manifest cannot be read: ${detail}.` : 'Reading a manifest needs a connection. Try again in a moment.'));
+    ?? (detail ? t('This manifest cannot be read: {reason}.', { reason: detail }) : t('Reading a manifest needs a connection. Try again in a moment.')));
 }
 
 /** @param {File} file */
 async function textOf(file) {
-  if (file.size > FILE_BYTES_MAX) throw new Error('This file is too large for a manifest.');
+  if (file.size > FILE_BYTES_MAX) throw new Error(t('This file is too large for a manifest.'));
   const bytes = new Uint8Array(await file.arrayBuffer());
   try {
     return new TextDecoder(bytes[0] === 0xff ? 'utf-16le' : bytes[0] === 0xfe ? 'utf-16be' : 'utf-8', { fatal: true }).decode(bytes);
   } catch {
-    throw new Error('Save this file as UTF-8, and choose it again.');
+    throw new Error(t('Save this file as UTF-8, and choose it again.'));
   }
 }
 
 /** @param {Manifest | null} manifest */
 export const manifestNotes = (manifest) => (manifest?.notes.length
-  ? make('div', { class: 'app-warning app-notes' }, make('p', {}, 'These parts of the manifest are not supported, or need your attention:'),
+  ? make('div', { class: 'app-warning app-notes' }, make('p', {}, t('These parts of the manifest are not supported, or need your attention:')),
     make('ul', { dir: 'ltr' }, ...manifest.notes.map((note) => make('li', {}, note))))
   : null);
 
 /** @param {Manifest} manifest */
-const summaryOf = ({ features }) => make('p', { class: 'part-note' }, ['The manifest was read.',
-  features?.hasHome && 'The app has a Home.', features?.isAssistant && 'It is an assistant.',
-  features?.shortcuts.length && `Its shortcuts: ${features.shortcuts.map(({ name }) => name).join(', ')}.`].filter(Boolean).join(' '));
+const summaryOf = ({ features }) => make('p', { class: 'part-note' }, [t('The manifest was read.'),
+  features?.hasHome && t('The app has a Home.'), features?.isAssistant && t('It is an assistant.'),
+  features?.shortcuts.length && t('Its shortcuts: {names}.', { names: commaList(features.shortcuts.map(({ name }) => name)) })].filter(Boolean).join(' '));
 
 /**
  * @param {string} note
@@ -100,6 +101,6 @@ export function manifestField(note, onRead) {
     }, showError);
     picker.value = ''; // so that the file can be chosen again after a change
   });
-  const choose = button('Choose a file', () => picker.click(), 'text-button');
-  return { element: make('div', { class: 'app-manifest' }, field('Slack app manifest', control, note), choose, picker, status), control, read };
+  const choose = button(t('Choose a file'), () => picker.click(), 'text-button');
+  return { element: make('div', { class: 'app-manifest' }, field(t('Slack app manifest'), control, note), choose, picker, status), control, read };
 }

@@ -1,5 +1,6 @@
 // What stands above a message box for a bot: its status, and prompts that one press sends.
 import { lineOf } from '../blocks/inline.js';
+import { t } from '../languages/translate.js';
 import { make, setText } from '../lib/dom.js';
 import { nameElement } from '../people/names.js';
 import { isEqual } from '../store/effects.js';
@@ -10,7 +11,7 @@ const TURN_MS = 3000; // of a loading message
 
 export class AssistantBar {
   #status = make('p', { class: 'assistant-status', role: 'status' });
-  #prompts = make('div', { class: 'assistant-prompts', role: 'group', 'aria-label': 'Suggested prompts', hidden: '' });
+  #prompts = make('div', { class: 'assistant-prompts', role: 'group', 'aria-label': t('Suggested prompts'), hidden: '' });
   element = make('div', { class: 'assistant-bar' }, this.#status, this.#prompts);
   /** @type {Shown} */
   #shown = {};

@@ -1,5 +1,6 @@
 // The direct conversation with an assistant, where each message begins a thread, and a bot's status in any thread.
 import { lineOf } from '../blocks/inline.js';
+import { t } from '../languages/translate.js';
 import { icon, make, part, perFrame, setText } from '../lib/dom.js';
 import { explain } from '../lib/format.js';
 import { memory } from '../lib/memory.js';
@@ -32,7 +33,7 @@ export class Assistants {
   #asked = 0; // the user's message whose thread is to open
   #channelBar = new AssistantBar((text) => this.#send({ text }));
   #threadBar = new AssistantBar((text) => this.#send({ text, inThread: true, targetSequence: threadInAddress() }));
-  #newChat = make('button', { type: 'button', class: 'assistant-button', id: 'new-chat-button', 'aria-describedby': 'new-chat-context' }, icon('plus'), 'New chat');
+  #newChat = make('button', { type: 'button', class: 'assistant-button', id: 'new-chat-button', 'aria-describedby': 'new-chat-context' }, icon('plus'), t('New chat'));
   #contextNote = make('p', { id: 'new-chat-context', hidden: '' });
   #followSoon = perFrame(() => this.#follow());
 
@@ -103,7 +104,7 @@ export class Assistants {
     const channel = channels.about(previousId);
     this.#contextId = channel && !channel.isDirect && new TextEncoder().encode(previousId).length <= CONTEXT_BYTES_MAX ? previousId : '';
     this.#contextNote.hidden = !this.#contextId;
-    setText(this.#contextNote, this.#contextId && `New chat tells the app that you came from ${labelOf({ ...channel, name: channels.nameOf(previousId) })}.`);
+    setText(this.#contextNote, this.#contextId && t('New chat tells the app that you came from {channel}.', { channel: labelOf({ ...channel, name: channels.nameOf(previousId) }) }));
   }
 
   #draw() {
@@ -149,7 +150,7 @@ export class Assistants {
       const { rootSequence } = await client.call('StartAssistantThread', { channelId, contextChannelId: this.#contextId, clientMessageId: `${Date.now()}-${Math.random()}` }, { retry: true });
       if (channelId === this.#channelId) window.location.hash = threadHash(channelId, Number(rootSequence));
     } catch (/** @type {any} */ error) {
-      composer.tell(place, `The new chat was not started: ${explain(error)}.`);
+      composer.tell(place, t('The new chat was not started: {reason}.', { reason: explain(error) }));
     }
     this.#newChat.ariaDisabled = null;
   }

@@ -2,8 +2,9 @@
 // This file has their state and their buttons; panels and dialogs load on demand. Without an account, or until all
 // nodes are upgraded, `isOn` is false: the sidebar then lists every channel, and settings stay in the browser.
 import { isPassing } from '../raftogram.js';
+import { t, tn } from '../languages/translate.js';
 import { part, setText } from '../lib/dom.js';
-import { explain, plural } from '../lib/format.js';
+import { explain } from '../lib/format.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { isGuest } from '../guests/guests.js';
 import { memory } from '../lib/memory.js';
@@ -160,7 +161,7 @@ export class Attention {
     try {
       await action();
     } catch (/** @type {any} */ error) {
-      setText(part('change-error-text'), `${failure}: ${explain(error)}.`);
+      setText(part('change-error-text'), t('{failure}: {reason}.', { failure, reason: explain(error) }));
       part('change-error').hidden = false;
     }
   }
@@ -173,7 +174,7 @@ export class Attention {
       setText(part(`${list}-count`), count > 99 ? '99+' : String(count));
     }
     part('preview').hidden = !this.#isPreview;
-    setText(part('preview-text'), `This is a preview. ${plural(this.#channel?.joinedCount ?? 0, 'person has', 'people have')} joined.`);
+    setText(part('preview-text'), tn('This is a preview. {count} person has joined.', 'This is a preview. {count} people have joined.', this.#channel?.joinedCount ?? 0));
   }
 
   #startVisit() {
@@ -217,7 +218,7 @@ export class Attention {
   #joinOpen() {
     const channelId = this.#channel?.channelId ?? '';
     if (document.activeElement === part('join-button')) part('composer-text').focus(); // the button goes
-    this.attempt('You have not joined', () => this.join(channelId));
+    this.attempt(t('You have not joined'), () => this.join(channelId));
   }
 
   /**
@@ -225,7 +226,7 @@ export class Attention {
    * @param {string} [level] all, mentions or none
    */
   setLevel(channelId, level) {
-    if (memory.accountLevels) this.attempt('The setting was not stored', () => actions.submit('level', channelId, { channelId, level: level ?? 'mentions' }));
+    if (memory.accountLevels) this.attempt(t('The setting was not stored'), () => actions.submit('level', channelId, { channelId, level: level ?? 'mentions' }));
     else memory.setNoticeLevelIn(channelId, level);
   }
 
@@ -235,7 +236,7 @@ export class Attention {
   }
 
   /** @param {string} theme */
-  keepTheme(theme) { if (this.isOn) this.attempt('The theme was not stored', () => actions.submit('theme', '', { theme })); }
+  keepTheme(theme) { if (this.isOn) this.attempt(t('The theme was not stored'), () => actions.submit('theme', '', { theme })); }
 
   /** @param {number} sequence */
   #savedKey(sequence) { return `${SAVED}${sequence}/${this.parts.timeline.channelId}`; }
@@ -269,10 +270,10 @@ export class Attention {
    */
   toggle(flag, sequence) {
     const key = this.#savedKey(sequence);
-    return this.attempt('That was not stored', async () => {
+    return this.attempt(t('That was not stored'), async () => {
       if (flag === 'pin') return this.setPinned(sequence, !this.#isPinned(sequence));
       const isSaved = this.savedTimes.has(key);
-      if (!isSaved && this.savedTimes.size >= SAVED_MAX) throw new Error(`you can save ${SAVED_MAX} messages. Remove one first`);
+      if (!isSaved && this.savedTimes.size >= SAVED_MAX) throw new Error(tn('you can save {count} message. Remove one first', 'you can save {count} messages. Remove one first', SAVED_MAX));
       return actions.submit('save', key, { value: isSaved ? '' : String(Date.now()) });
     });
   }

@@ -1,8 +1,8 @@
 // The dialog that lists and searches all channels, and the archived ones. A name opens the channel as a preview.
+import { t, tn } from '../languages/translate.js';
 import { openDialog } from '../lib/dialog.js';
 import { withoutControls } from '../lib/bidi.js';
 import { icon, make, setText } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
 import { CALL_OPTIONS, button, describe } from '../lib/forms.js';
 import { skeletons } from '../lib/lookalike.js';
 import { plainText } from '../markup/markdown.js';
@@ -23,12 +23,12 @@ const wordsOf = (text) => text.normalize('NFKD').replace(/[\u0300-\u036f]/g, '')
 class ChannelBrowser {
   #attention;
   /** @type {HTMLInputElement} */
-  #field = make('input', { type: 'search', id: 'browse-text', dir: 'auto', maxlength: '60', placeholder: 'Search by name or topic', 'aria-label': 'Search channels', autocomplete: 'off' });
+  #field = make('input', { type: 'search', id: 'browse-text', dir: 'auto', maxlength: '60', placeholder: t('Search by name or topic'), 'aria-label': t('Search channels'), autocomplete: 'off' });
   /** @type {HTMLInputElement} */
   #isArchived = make('input', { type: 'checkbox', id: 'browse-archived' });
   #list = make('ul', { class: 'rows', id: 'browse-list' });
   #status = make('p', { class: 'part-note', role: 'status' });
-  #more = button('Show more', () => this.#load());
+  #more = button(t('Show more'), () => this.#load());
   #dialog;
   /** @type {Map<string, HTMLElement>} by the skeletons of a listed name: the hidden id of its first channel */
   #ids = new Map();
@@ -39,13 +39,13 @@ class ChannelBrowser {
   /** @param {import('./attention.js').Attention} attention */
   constructor(attention) {
     this.#attention = attention;
-    const trash = button('Trash', () => {
+    const trash = button(t('Trash'), () => {
       this.#dialog.close();
       attention.parts.openTrash();
     }, 'text-button');
-    this.#dialog = openDialog('browse-dialog', 'Browse channels', make('div', { class: 'people-search' },
+    this.#dialog = openDialog('browse-dialog', t('Browse channels'), make('div', { class: 'people-search' },
       make('div', { class: 'filter' }, icon('search'), this.#field),
-      make('div', { class: 'browse-options' }, make('label', { class: 'check' }, this.#isArchived, 'Archived channels'), attention.parts.conversations.mayGovernSome ? trash : null),
+      make('div', { class: 'browse-options' }, make('label', { class: 'check' }, this.#isArchived, t('Archived channels')), attention.parts.conversations.mayGovernSome ? trash : null),
       make('div', { class: 'browse-body' }, this.#list, this.#status, this.#more)));
     this.#field.addEventListener('input', () => {
       clearTimeout(this.#timer);
@@ -69,7 +69,7 @@ class ChannelBrowser {
     const [round, count] = [this.#round, this.#list.children.length];
     const [query = '', ...others] = (this.#field.value.match(/[\p{L}\p{M}\p{N}]+/gu) ?? []).sort((a, b) => b.length - a.length);
     let hasMore = true;
-    setText(this.#status, 'Loading…');
+    setText(this.#status, t('Loading…'));
     this.#more.hidden = count === 0;
     try {
       for (let pages = 0; hasMore && pages < PAGES_MAX && this.#list.children.length < count + ROWS_WANTED; pages += 1) {
@@ -80,7 +80,7 @@ class ChannelBrowser {
         ({ hasMore } = page);
       }
       const isFull = hasMore && this.#list.children.length >= ROWS_MAX;
-      setText(this.#status, isFull ? 'Search to find the others.' : this.#list.children.length === 0 && !hasMore ? 'No channel found.' : '');
+      setText(this.#status, isFull ? t('Search to find the others.') : this.#list.children.length === 0 && !hasMore ? t('No channel found.') : '');
       hasMore &&= !isFull;
     } catch (error) {
       if (round !== this.#round) return;
@@ -122,15 +122,15 @@ class ChannelBrowser {
     const name = titleOf(channel, '') || channelId;
     const facts = make('small', { dir: 'auto' });
     /** @param {number} count */
-    const showFacts = (count) => setText(facts, [plural(count, 'member'), withoutControls(plainText(topic))].filter(Boolean).join(' · '));
+    const showFacts = (count) => setText(facts, [tn('{count} member', '{count} members', count), withoutControls(plainText(topic))].filter(Boolean).join(' · '));
     showFacts(joinedCount);
     const open = button('', () => {
       this.#dialog.close();
       goTo(channelId);
     }, 'row-button');
     open.append(signOf(channel, ''), make('span', { class: 'row-text' }, make('b', { dir: 'auto' }, name), ' ', this.#idOf(channelId, name), ' ', facts));
-    const joined = make('span', { class: 'tag is-good' }, 'Joined');
-    const join = button('Join', async () => {
+    const joined = make('span', { class: 'tag is-good' }, t('Joined|you have joined the channel'));
+    const join = button(t('Join'), async () => {
       try {
         if (!await this.#attention.join(channelId)) channels.add(channel); // the sidebar needs its name
         open.focus();
@@ -141,7 +141,7 @@ class ChannelBrowser {
         this.#status.scrollIntoView({ block: 'nearest' });
       }
     });
-    join.setAttribute('aria-label', `Join ${name}`);
+    join.setAttribute('aria-label', t('Join {channel}', { channel: name }));
     return make('li', {}, open, isArchived ? null : channels.isListed(channelId) ? joined : join);
   }
 }

@@ -1,5 +1,6 @@
 // The panel that shows one of lists.js. It stays open while its cards lead to channels and threads. It loads its list
 // again when that, or a channel in it, has changed.
+import { t, tn } from '../languages/translate.js';
 import { make, part, setText } from '../lib/dom.js';
 import { button, describe } from '../lib/forms.js';
 import { Panel } from '../lib/panel.js';
@@ -35,10 +36,10 @@ export class ListPanel {
   #title = make('span');
   /** @type {HTMLInputElement} */
   #unreadOnly = make('input', { type: 'checkbox' });
-  #filter = make('label', { class: 'list-filter' }, this.#unreadOnly, 'Only unread');
+  #filter = make('label', { class: 'list-filter' }, this.#unreadOnly, t('Only unread'));
   #status = make('p', { class: 'panel-status', id: 'list-status', role: 'status' });
   #items = make('ul', { id: 'list-items' });
-  #more = button('Show more', () => {
+  #more = button(t('Show more'), () => {
     this.#limit += STEP;
     this.#load();
   });
@@ -72,7 +73,7 @@ export class ListPanel {
     this.#show([]);
     this.#setOpen(true);
     setText(this.#title, this.#list.title);
-    setText(this.#status, 'Loading…');
+    setText(this.#status, t('Loading…'));
     this.#filter.hidden = !this.#list.hasUnread;
     this.#more.hidden = true;
     this.#body.focus();
@@ -133,8 +134,8 @@ export class ListPanel {
       if (isStale) this.#state = '';
       this.#show(items);
       const isFull = hasMore && this.#limit >= ITEMS_MAX;
-      const empty = this.#list.hasUnread && options.unreadOnly ? 'Nothing here is unread.' : this.#list.empty;
-      setText(this.#status, remark || (isFull ? `The newest ${ITEMS_MAX} are listed.` : items.length === 0 && !hasMore ? empty : ''));
+      const empty = this.#list.hasUnread && options.unreadOnly ? t('Nothing here is unread.') : this.#list.empty;
+      setText(this.#status, remark || (isFull ? tn('The newest {count} is listed.', 'The newest {count} are listed.', ITEMS_MAX) : items.length === 0 && !hasMore ? empty : ''));
       this.#more.hidden = !hasMore || isFull;
       this.follow();
     } catch (error) {

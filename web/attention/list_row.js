@@ -1,16 +1,17 @@
 // One card of the inbox, the followed threads or the saved messages.
+import { t } from '../languages/translate.js';
 import { icon, make } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { hitElement } from '../search/search_hit.js';
 import { lineOf, snippetNodes } from '../search/search_snippet.js';
 import { plainName } from '../files/file_words.js';
 
-export const GONE = 'This message is no longer available.';
+export const GONE = t('This message is no longer available.');
 
 /** @param {import('./lists.js').Item['root']} root */
 function titleOf(root) {
   const line = lineOf(root?.text ?? '') || plainName(root?.message.files?.[0]?.name ?? '');
-  return make('span', { class: 'item-title' }, icon('thread', 'Thread:'),
+  return make('span', { class: 'item-title' }, icon('thread', t('Thread:')),
     make('span', { dir: 'auto' }, ...root ? snippetNodes(line, [], root.message.mentioned) : [GONE]));
 }
 

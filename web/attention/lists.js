@@ -1,5 +1,5 @@
 // Where the panel's lists come from: the inbox, the followed threads and the saved messages.
-import { plural } from '../lib/format.js';
+import { t, tn } from '../languages/translate.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { History, METHOD_NOT_FOUND } from '../messages/history.js';
 import { messageHash, threadHash } from '../messages/message_rows.js';
@@ -41,11 +41,11 @@ const PAGES_MAX = 10; // in one load
 const DIRECT_ROWS = 5; // in which a direct conversation's newest message of another person is sought
 const EMPTY_PAGES_MAX = 100; // beside those: mentions in channels that the user may not read fill them
 /** @type {Record<string, string>} */
-const REASONS = { MENTION: 'Mentions you', EVERYONE: 'Mentions everybody', REPLY: 'Reply to you', REASON_UNSPECIFIED: '' };
-const CUT = 'Busy threads fill this list. Older items are not shown.';
-const FLOODED = 'You were mentioned very often in channels that you cannot read, so older items are not shown. Ask an admin to look into it.';
-const NOT_YET = 'The list of threads will be here once all servers are updated. New replies still reach your inbox.';
-const PARTIAL = 'Threads without recent replies may be missing until an administrator finishes the update of the servers.';
+const REASONS = { MENTION: t('Mentions you'), EVERYONE: t('Mentions everybody'), REPLY: t('Reply to you|noun'), REASON_UNSPECIFIED: '' };
+const CUT = t('Busy threads fill this list. Older items are not shown.');
+const FLOODED = t('You were mentioned very often in channels that you cannot read, so older items are not shown. Ask an admin to look into it.');
+const NOT_YET = t('The list of threads will be here once all servers are updated. New replies still reach your inbox.');
+const PARTIAL = t('Threads without recent replies may be missing until an administrator finishes the update of the servers.');
 
 /**
  * @param {import('../raftogram.js').Client} client
@@ -92,7 +92,7 @@ function mayPassUnseen({ parts: { channels } }, channelId, sequence) {
 }
 
 /** @param {number} count */
-const newReplies = (count) => plural(count, 'new reply', 'new replies');
+const newReplies = (count) => tn('{count} new reply', '{count} new replies', count);
 
 /**
  * @param {Attention} attention
@@ -104,7 +104,7 @@ function inboxItem(attention, card, counts) {
   const { channelId, sequence, shown, isThread, unread } = card;
   const isUnread = unread.length > 0;
   const count = Number(counts?.unread ?? unread.filter(({ message }) => message.threadSequence).length);
-  const state = !isUnread ? counts && plural(Number(counts.replyCount), 'reply', 'replies') : count > 0 ? newReplies(count) : 'New';
+  const state = !isUnread ? counts && tn('{count} reply', '{count} replies', Number(counts.replyCount)) : count > 0 ? newReplies(count) : t('New|unread message');
   const reason = isThread && shown.reason === 'REPLY' ? '' : REASONS[shown.reason];
   /** @param {import('./inbox_cards.js').InboxItem} item */
   const open = (item) => overrides.open({ ...itemOf(item), isRead: readInCluster.has(item) });
@@ -130,7 +130,7 @@ function inboxItem(attention, card, counts) {
     onOpen: target && (() => open(target)),
     note: [state, reason].filter(Boolean).join(' · '),
     isUnread,
-    action: isUnread ? ['Mark as read', read] : undefined,
+    action: isUnread ? [t('Mark as read'), read] : undefined,
   };
 }
 
@@ -144,7 +144,7 @@ const shownDirects = new WeakMap();
 /** @type {(attention: Attention, cache: Cache, channelId: string) => Promise<Item & {isStale: boolean}>} */
 async function directItem({ parts: { client, channels } }, cache, channelId) {
   const { unread, lastSequence } = channels.get(channelId);
-  const { value, isStale } = cache.get(channelId, channels.stateOf([channelId]), `direct ${lastSequence}`, async () => {
+  const { value, isStale } = cache.get(channelId, channels.stateOf([channelId]), `direct ${lastSequence}`, async () => { // not translated: a key
     const { messages } = await new History(client, channelId).before(lastSequence + 1, DIRECT_ROWS).catch(() => ({ messages: [] }));
     const rows = messages.filter((message) => isPlain(message) && hasRow(message) && !message.isDeleted);
     const newest = rows.findLast((message) => authorOf(message) !== memory.subject) ?? rows.at(-1);
@@ -155,14 +155,14 @@ async function directItem({ parts: { client, channels } }, cache, channelId) {
     channels.readTo(channelId, lastSequence);
     return tab.isConnected;
   }
-  const note = unread > 0 ? plural(unread, 'new direct message') : 'Direct message';
-  return { key: channelId, hit: await value, href: `#${encodeURIComponent(channelId)}`, note, isUnread: unread > 0, action: unread > 0 ? ['Mark as read', read] : undefined, isStale };
+  const note = unread > 0 ? tn('{count} new direct message', '{count} new direct messages', unread) : t('Direct message');
+  return { key: channelId, hit: await value, href: `#${encodeURIComponent(channelId)}`, note, isUnread: unread > 0, action: unread > 0 ? [t('Mark as read'), read] : undefined, isStale };
 }
 
 /** @type {List} */
 const inbox = {
-  title: 'Inbox',
-  empty: 'Nothing here. Unread direct messages, mentions of you, and replies in the threads that you follow, appear in this list.',
+  title: t('Inbox'),
+  empty: t('Nothing here. Unread direct messages, mentions of you, and replies in the threads that you follow, appear in this list.'),
   hasUnread: true,
   stateOf: (attention) => `${attention.threadsState} ${session.overridden.length} ${unreadDirects(attention).map(({ channelId, unread }) => unread + channelId)}`,
   async load(attention, { limit, unreadOnly, cache }) {
@@ -215,16 +215,16 @@ function threadItem(attention, { channelId, root, text, editorId, thread }) {
     key: `${rootSequence}/${channelId}`,
     hit: { channelId, editorId, text: root ? text : GONE, message: { ...root, timestampUnixMs: count > 0 ? lastUnixMs : root?.timestampUnixMs ?? Date.now() } },
     href: threadHash(channelId, Number(rootSequence)),
-    note: unread > 0 ? newReplies(unread) : count > 0 ? plural(count, 'reply', 'replies') : 'No replies yet',
+    note: unread > 0 ? newReplies(unread) : count > 0 ? tn('{count} reply', '{count} replies', count) : t('No replies yet'),
     isUnread: unread > 0,
-    action: ['Unfollow', () => followThread(channelId, rootSequence, false)],
+    action: [t('Unfollow'), () => followThread(channelId, rootSequence, false)],
   };
 }
 
 /** @type {List} */
 const threads = {
-  title: 'Threads',
-  empty: 'Nothing here. You follow a thread once you begin it, reply in it or are mentioned there.',
+  title: t('Threads'),
+  empty: t('Nothing here. You follow a thread once you begin it, reply in it or are mentioned there.'),
   hasUnread: true,
   stateOf: (attention) => attention.threadsState,
   async load(attention, { limit, unreadOnly }) {
@@ -250,8 +250,8 @@ const savedKeys = ({ savedTimes }) => [...savedTimes].sort(([, a], [, b]) => Num
 
 /** @type {List} A preference holds only the place of a message, so its text never outlives the message or the user's access. */
 const saved = {
-  title: 'Saved for later',
-  empty: 'Nothing here. Choose “Save for later” on a message. Only you see this list.',
+  title: t('Saved for later'),
+  empty: t('Nothing here. Choose “Save for later” on a message. Only you see this list.'),
   stateOf: (attention) => savedKeys(attention).join(),
   async load(attention, { limit, cache }) {
     const keys = savedKeys(attention);
@@ -263,7 +263,7 @@ const saved = {
       const cached = cachedMessage(attention, cache, channelId, sequence);
       isStale ||= cached.isStale;
       const remove = () => actions.submit('save', key, { value: '' });
-      items.push({ key, hit: await cached.value, note: '', action: ['Remove', remove] });
+      items.push({ key, hit: await cached.value, note: '', action: [t('Remove'), remove] });
     }
     return { items, hasMore: keys.length > limit, isStale };
   },

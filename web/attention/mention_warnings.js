@@ -2,6 +2,7 @@
 import { commandIn } from '../compose/commands.js';
 import { alertAbout } from '../compose/send_alerts.js';
 import { excerptOf } from '../messages/message_view.js';
+import { t, tn } from '../languages/translate.js';
 import { confirmed } from '../lib/confirm.js';
 import { make, part } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
@@ -41,9 +42,9 @@ function mentionsEveryone(text) {
  * @param {string} original the text before an edit
  */
 export const isEveryoneAgreed = async (text, count, original) => !mentionsEveryone(text) || mentionsEveryone(original) || confirmed({
-  title: `Notify ${count.toLocaleString()} people?`,
-  text: 'This message mentions everybody who has joined the channel.',
-  action: 'Send to everybody',
+  title: tn('Notify {count} person?', 'Notify {count} people?', count),
+  text: t('This message mentions everybody who has joined the channel.'),
+  action: t('Send to everybody'),
 });
 
 /** The warnings above one text field. */
@@ -170,7 +171,7 @@ export class MentionWarnings {
     const buttons = doubt?.candidates?.map((userId) => button(nameText(userId), () => this.#choose(doubt, userId), 'text-button')) ?? [];
     // Only a guest cannot read a public channel, and adding one there takes `manage`.
     const mayAdd = conversations.allows('add_members', channel.channelId) && (channel.isPrivate || conversations.allows('manage', channel.channelId));
-    if (cause === 'outsider' && mayAdd && userIds.length <= NAMED_MAX) buttons.push(button('Add to the channel', () => this.#add(userIds, channel), 'text-button'));
+    if (cause === 'outsider' && mayAdd && userIds.length <= NAMED_MAX) buttons.push(button(t('Add to the channel'), () => this.#add(userIds, channel), 'text-button'));
     return make('p', { 'data-cause': cause }, sentenceOf(finding, channel), ...buttons.flatMap((one) => [' ', one]));
   }
 
@@ -194,7 +195,7 @@ export class MentionWarnings {
    */
   #add(userIds, channel) {
     this.#field.focus(); // the button goes
-    this.#attention.attempt(userIds.length === 1 ? `${nameText(userIds[0])} was not added` : 'Nobody was added', async () => {
+    this.#attention.attempt(userIds.length === 1 ? t('{name} was not added', { name: nameText(userIds[0]) }) : t('Nobody was added'), async () => {
       if (await addMembers(this.#attention.parts.client, channel, userIds)) await this.refresh();
     });
   }
@@ -258,14 +259,14 @@ export class BoxWarnings extends MentionWarnings {
         continue;
       }
       const isElsewhere = channel.channelId !== this.#parts.channels.open?.channelId;
-      if (isElsewhere && !entry.isKnown) alertAbout({ channelId: channel.channelId, thread: 0 }, 'Your message does not reach everybody that it is meant for.');
+      if (isElsewhere && !entry.isKnown) alertAbout({ channelId: channel.channelId, thread: 0 }, t('Your message does not reach everybody that it is meant for.'));
       entry.isKnown = true;
-      const dismiss = button('Dismiss', () => {
+      const dismiss = button(t('Dismiss'), () => {
         this.#drop(entry);
         part('composer-text').focus();
       }, 'text-button');
       const excerpt = excerptOf(text, EXCERPT_MAX, /** @type {any} */ ({ userIds: found.flatMap(({ userIds = [] }) => userIds) }));
-      entry.view = make('div', {}, make('header', {}, make('span', {}, `You wrote “\u2068${excerpt}\u2069”`), dismiss), ...lines);
+      entry.view = make('div', {}, make('header', {}, make('span', {}, t('You wrote “{excerpt}”', { excerpt: `\u2068${excerpt}\u2069` })), dismiss), ...lines);
       this.#show();
     }
   }

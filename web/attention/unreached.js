@@ -124,7 +124,7 @@ export class Unreached extends CommandLookUps {
     const users = new Map();
     for (let at = 0; at < userIds.length; at += PAGE) {
       const some = userIds.slice(at, at + PAGE);
-      const page = await this.#once(`users ${some}`, () => this.#client.call('GetUsers', { userIds: some }));
+      const page = await this.#once(`users ${some}`, () => this.#client.call('GetUsers', { userIds: some })); // not translated: a key
       const found = page?.users ?? some.flatMap((userId) => directory.account(userId) ?? []);
       this.#isPartial ||= !page && found.length < some.length;
       for (const user of found) users.set(user.userId, user);

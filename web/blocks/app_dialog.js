@@ -1,4 +1,5 @@
 // The frame of whatever dialog an app fills. Its band names the app, so that it cannot pass for one of the chat's own.
+import { t } from '../languages/translate.js';
 import { make } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { avatar, nameElement } from '../people/names.js';
@@ -18,7 +19,7 @@ export const newId = () => `block-${lastId += 1}`;
  */
 export function openAppDialog(botId, title, content, corner) {
   title.id = newId();
-  const source = make('p', { id: newId() }, nameElement(botId, { withId: true }), ' ', make('small', {}, 'This app gets your answers.'));
+  const source = make('p', { id: newId() }, nameElement(botId, { withId: true }), ' ', make('small', {}, t('This app gets your answers.')));
   const dialog = make('dialog', { class: 'app-dialog', 'aria-labelledby': title.id, 'aria-describedby': source.id },
     make('div', { class: 'app-band' }, avatar(botId), source, corner), content);
   dialog.addEventListener('close', () => dialog.remove());
@@ -28,10 +29,10 @@ export function openAppDialog(botId, title, content, corner) {
 
 /** @type {(botId: string, confirm: import('./json.js').Json) => Promise<boolean>} */
 export function confirmedForApp(botId, confirm) {
-  const title = make('h2', { dir: 'auto' }, lineOf(confirm.title) || 'Are you sure?');
+  const title = make('h2', { dir: 'auto' }, lineOf(confirm.title) || t('Are you sure?'));
   const text = Object.assign(paragraph(objectNodes(confirm.text, { left: CONFIRM_ELEMENTS_MAX })), { id: newId() });
-  const deny = button(lineOf(confirm.deny) || 'Cancel', () => dialog.close());
-  const agree = button(lineOf(confirm.confirm) || 'OK', () => dialog.close('yes'), confirm.style === 'danger' ? 'button danger' : 'button primary');
+  const deny = button(lineOf(confirm.deny) || t('Cancel'), () => dialog.close());
+  const agree = button(lineOf(confirm.confirm) || t('OK'), () => dialog.close('yes'), confirm.style === 'danger' ? 'button danger' : 'button primary');
   // The second half of a double click may land on it.
   agree.addEventListener('click', (event) => { if (event.detail > 1) event.stopImmediatePropagation(); }, { capture: true });
   const dialog = openAppDialog(botId, title, make('div', { class: 'app-form' }, make('div', { class: 'app-body' }, title, text), make('div', { class: 'app-foot' }, deny, agree)));

@@ -1,4 +1,5 @@
 // Draws one block, or one attachment.
+import { t } from '../languages/translate.js';
 import { make } from '../lib/dom.js';
 import { dayAndTime } from '../messages/message_view.js';
 import { newId } from './app_dialog.js';
@@ -19,7 +20,7 @@ import { markdownElement, mrkdwnNodes, objectNodes, paragraph } from './texts.js
 
 const COLORS = { good: 'var(--good)', warning: 'var(--wait)', danger: 'var(--bad)' };
 
-const unsupported = () => paragraph(['This part cannot be shown here.'], 'is-note block-small');
+const unsupported = () => paragraph([t('This part cannot be shown here.')], 'is-note block-small');
 
 /** @param {Json} image */
 const imageOf = (image) => imageLink(image.image_url ?? image.slack_file?.url, textOf(image.title) || image.alt_text);
@@ -41,7 +42,7 @@ function section(block, context) {
 function input(block, context) {
   const label = make('label', { id: newId(), dir: 'auto' }, ...wordNodes(textOf(block.label), context.budget));
   const about = block.hint ? Object.assign(paragraph(objectNodes(block.hint, context.budget), 'block-small'), { id: newId() }) : null;
-  return make('div', { class: 'block-input' }, make('div', {}, label, ' ', block.optional === true ? make('span', { class: 'block-small' }, '(optional)') : null),
+  return make('div', { class: 'block-input' }, make('div', {}, label, ' ', block.optional === true ? make('span', { class: 'block-small' }, t('(optional)')) : null),
     elementOf(context, block, isObject(block.element) ? block.element : {}, { label, about }), about);
 }
 
@@ -64,7 +65,7 @@ const BLOCKS = {
   image: imageOf,
   plan: planElement,
   task_card: taskElement,
-  video: (block) => imageLink(block.title_url ?? block.video_url, textOf(block.title) || 'Video'),
+  video: (block) => imageLink(block.title_url ?? block.video_url, textOf(block.title) || t('Video')),
 };
 
 /** @type {Drawer} */

@@ -1,4 +1,5 @@
 // What the selects of people and channels offer: the first page of what the user may list, or of a search in it.
+import { t } from '../languages/translate.js';
 import { isGuest } from '../guests/guests.js';
 import { knownAccounts } from '../people/candidates.js';
 import { isPrivateId, titleOf } from '../people/channel_names.js';
@@ -57,8 +58,8 @@ const peopleChoices = (users) => users.filter(({ isDisabled, isErased }) => !isD
 
 /** @type {(channelId: string) => Source} */
 export const people = (channelId) => ({
-  placeholder: 'Choose a person',
-  searchLabel: 'Search people',
+  placeholder: t('Choose a person'),
+  searchLabel: t('Search people'),
   known: (query) => peopleChoices(knownAccounts(query)),
   async load(query) {
     if (isGuest()) await loadMembers(channelId); // a guest may not list the accounts
@@ -75,7 +76,7 @@ const kindOf = ({ isPrivate, isDirect, memberIds }) => (isDirect ? (memberIds.le
 function channelChoice(channel) {
   const { channelId: value, isPrivate, isDirect } = channel;
   const name = titleOf(channel, tab.name) || value;
-  if (isPrivate) return { value, label: name, group: isDirect ? 'Direct messages' : 'Private channels' };
+  if (isPrivate) return { value, label: name, group: isDirect ? t('Direct messages') : t('Private channels') };
   return { value, label: lineOf(name.toLowerCase().replaceAll(' ', '-') === value ? `#${name}` : `${name} (#${value})`) };
 }
 
@@ -88,8 +89,8 @@ export function conversations(filter) {
   const known = (/** @type {string} */ query) => [...slices.channels].map(([, channel]) => channel).filter(offers).map(channelChoice)
     .filter(({ label }) => label.toLowerCase().includes(query.toLowerCase())).slice(0, PAGE);
   return {
-    placeholder: 'Choose a conversation',
-    searchLabel: 'Search conversations',
+    placeholder: t('Choose a conversation'),
+    searchLabel: t('Search conversations'),
     offers,
     known,
     async load(query) {
@@ -99,7 +100,7 @@ export function conversations(filter) {
     },
     labelOf(id) {
       const channel = slices.channels.get(id) ?? slices.otherChannels.get(id);
-      return channel ? channelChoice(channel).label : isPrivateId(id) ? 'Private conversation' : lineOf(id);
+      return channel ? channelChoice(channel).label : isPrivateId(id) ? t('Private conversation') : lineOf(id);
     },
   };
 }

@@ -1,4 +1,5 @@
 // The interactive elements by type, and those of them that are pressed.
+import { t } from '../languages/translate.js';
 import { icon, make } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { makeMenu, showMenu } from '../lib/menu.js';
@@ -36,7 +37,7 @@ const MENU_ITEMS_MAX = 100;
 function pressable({ text, value, url, accessibility_label: spoken }, { budget, commit }, look) {
   const href = targetOf(url)?.href;
   const element = button('', () => commit({ value: typeof value === 'string' ? value : null, href }), look);
-  element.append(make('bdi', {}, ...objectNodes({ text: textOf(text) || 'Button', emoji: text?.emoji }, budget)));
+  element.append(make('bdi', {}, ...objectNodes({ text: textOf(text) || t('Button'), emoji: text?.emoji }, budget)));
   if (href) element.append(' ', make('span', { class: 'link-host' }, new URL(href).host));
   if (lineOf(spoken)) element.title = lineOf(spoken); // its name stays what voice control can see
   return element;
@@ -51,9 +52,9 @@ function signButton(label, sign, action) {
 
 /** @type {Maker} */
 function overflow({ options }, slot) {
-  const node = signButton('More options', icon('more'), () => {
+  const node = signButton(t('More options'), icon('more'), () => {
     const items = objectsOf(options).slice(0, MENU_ITEMS_MAX).map((option) => pressable(option, slot, 'side-button'));
-    const menu = make('dialog', { class: 'menu block-menu', 'aria-label': 'More options' }, ...items);
+    const menu = make('dialog', { class: 'menu block-menu', 'aria-label': t('More options') }, ...items);
     menu.addEventListener('close', () => menu.remove());
     makeMenu(menu);
     showMenu(document.body.appendChild(menu), node);
@@ -65,7 +66,7 @@ function overflow({ options }, slot) {
 /** @type {Maker} */
 function feedback(spec, { commit }) {
   /** @type {HTMLElement[]} */
-  const buttons = [[spec.positive_button, 'Good'], [spec.negative_button, 'Bad']].map(([side, label], i) =>
+  const buttons = [[spec.positive_button, t('Good|rating of an answer')], [spec.negative_button, t('Bad|rating of an answer')]].map(([side, label], i) =>
     signButton(lineOf(side?.text) || label, icon('thumb'), async () => {
       if (await commit({ value: stringOf(side?.value) })) buttons.forEach((other, j) => { other.ariaPressed = String(i === j); });
     }));
@@ -75,7 +76,7 @@ function feedback(spec, { commit }) {
 /** @type {Record<string, Maker>} */
 export const CONTROLS = {
   button: (spec, slot) => ({ node: pressable(spec, slot, rowOf({ primary: 'button primary', danger: 'button danger' }, spec.style) ?? 'button') }),
-  icon_button: (spec, { commit }) => ({ node: signButton(lineOf(spec.text) || 'Delete', icon('delete'), () => commit({ value: stringOf(spec.value) || null })) }),
+  icon_button: (spec, { commit }) => ({ node: signButton(lineOf(spec.text) || t('Delete'), icon('delete'), () => commit({ value: stringOf(spec.value) || null })) }),
   feedback_buttons: feedback,
   overflow,
   static_select: staticSelect,

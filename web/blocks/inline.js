@@ -1,4 +1,5 @@
 // The pieces of an app's texts: words with emoji, links, mentions and dates.
+import { locale, t } from '../languages/translate.js';
 import { withVisibleControls } from '../lib/bidi.js';
 import { icon, make } from '../lib/dom.js';
 import { clockTime, dayName } from '../lib/format.js';
@@ -76,7 +77,7 @@ export const broadcast = (range) => reference({ text: range === 'here' || range 
 export function channelLink(id) {
   const channelId = wellFormed(ownId(id));
   const name = (slices.channels.get(channelId) ?? slices.otherChannels.get(channelId))?.name;
-  return reference({ text: !name && isPrivateId(channelId) ? 'Private conversation' : `#${lineOf(name || channelId)}`, channelId }, tab.name);
+  return reference({ text: !name && isPrivateId(channelId) ? t('Private conversation') : `#${lineOf(name || channelId)}`, channelId }, tab.name);
 }
 
 /** @type {(date: Date) => string} As a date input has it, with the time. */
@@ -88,7 +89,7 @@ export const dateOf = (seconds) => (/^\d{1,11}(\.\d*)?$/.test(stringOf(seconds))
 const formatter = (/** @type {Intl.DateTimeFormatOptions} */ options) => {
   /** @type {Intl.DateTimeFormat} */
   let format;
-  return (/** @type {Date} */ date) => (format ??= new Intl.DateTimeFormat(undefined, options)).format(date);
+  return (/** @type {Date} */ date) => (format ??= new Intl.DateTimeFormat(locale, options)).format(date);
 };
 
 /** @type {Record<string, (date: Date) => string>} */
@@ -113,4 +114,4 @@ export function dateNodes({ timestamp, format, url, fallback }) {
 }
 
 /** @type {(url: unknown, label: unknown) => HTMLElement} Loading it would tell its host who reads the message. */
-export const imageLink = (url, label) => make('div', { class: 'text block-image' }, icon('image'), ...linkNodes(targetOf(url)?.href, lineOf(label) || 'Image'));
+export const imageLink = (url, label) => make('div', { class: 'text block-image' }, icon('image'), ...linkNodes(targetOf(url)?.href, lineOf(label) || t('Image')));

@@ -1,4 +1,5 @@
 // The elements into which a text, a number, a date or a time is entered.
+import { numberText, t, tn } from '../languages/translate.js';
 import { isOfInputMethod } from '../lib/composition.js';
 import { make } from '../lib/dom.js';
 import { wellFormed } from '../lib/text.js';
@@ -27,16 +28,16 @@ const controlOf = (field, name, initial) => ({
 function problemOf({ type, value, validationMessage }, spec) {
   const { length } = [...value];
   const [min, max] = [Number(stringOf(spec.min_length)), Math.min(Number(stringOf(spec.max_length)) || CHARACTERS_MAX, CHARACTERS_MAX)];
-  if (length > max) return `Use at most ${max.toLocaleString()} characters. This has ${length.toLocaleString()}.`;
-  if (length > 0 && length < min) return `Use at least ${min.toLocaleString()} characters.`;
-  return type === 'url' && !/^(https?:\/\/\S+)?$/i.test(value) ? 'Enter an address that begins with https:// or http://.' : validationMessage;
+  if (length > max) return tn('Use at most {count} characters. This has {length}.', 'Use at most {count} characters. This has {length}.', max, { length: numberText(length) });
+  if (length > 0 && length < min) return tn('Use at least {count} character.', 'Use at least {count} characters.', min);
+  return type === 'url' && !/^(https?:\/\/\S+)?$/i.test(value) ? t('Enter an address that begins with https:// or http://.') : validationMessage;
 }
 
 /** @type {(type: string) => Maker} */
 export const textInput = (type) => (spec, { isDispatched, commit }) => {
   const isRich = spec.type === 'rich_text_input';
   const range = type === 'number' && { min: stringOf(spec.min_value), max: stringOf(spec.max_value), step: spec.is_decimal_allowed ? 'any' : '1' };
-  const common = { dir: 'auto', autocomplete: 'off', placeholder: lineOf(spec.placeholder) || null };
+  const common = { dir: type === 'text' ? 'auto' : 'ltr', autocomplete: 'off', placeholder: lineOf(spec.placeholder) || null };
   const field = spec.multiline || isRich ? make('textarea', { rows: '3', ...common }) : make('input', { type, ...common, ...range });
   const triggers = isDispatched ? listOf(spec.dispatch_action_config?.trigger_actions_on ?? ['on_enter_pressed']) : [];
   let timer = 0;
@@ -52,9 +53,9 @@ export const textInput = (type) => (spec, { isDispatched, commit }) => {
   });
   const lines = objectsOf(spec.initial_value?.elements).flatMap((part) => (part.type === 'rich_text_list' ? objectsOf(part.elements) : part));
   return {
-    ...controlOf(field, 'Text', isRich ? lines.map(plainOf).join('\n') : spec.initial_value),
+    ...controlOf(field, t('Text'), isRich ? lines.map(plainOf).join('\n') : spec.initial_value),
     problem: () => problemOf(field, spec),
-    note: triggers.includes('on_enter_pressed') ? 'Press Enter to send this.' : '',
+    note: triggers.includes('on_enter_pressed') ? t('Press Enter to send this.') : '',
   };
 };
 
@@ -80,17 +81,17 @@ function pickerField(type, { commit }) {
 }
 
 /** @type {Maker} */
-export const datePicker = (spec, slot) => controlOf(pickerField('date', slot), 'Date', spec.initial_date);
+export const datePicker = (spec, slot) => controlOf(pickerField('date', slot), t('Date'), spec.initial_date);
 
 /** @type {Maker} */
 export const timePicker = (spec, slot) =>
-  ({ ...controlOf(pickerField('time', slot), 'Time', spec.initial_time), note: spec.timezone ? `Time zone: ${lineOf(spec.timezone)}` : '' });
+  ({ ...controlOf(pickerField('time', slot), t('Time|of day'), spec.initial_time), note: spec.timezone ? t('Time zone: {zone}', { zone: lineOf(spec.timezone) }) : '' });
 
 /** @type {Maker} Its value is in Unix seconds. */
 export function momentPicker(spec, slot) {
   const field = pickerField('datetime-local', slot);
   return {
-    ...controlOf(field, 'Date and time', spec.initial_date_time),
+    ...controlOf(field, t('Date and time'), spec.initial_date_time),
     get: () => (field.value ? [String(new Date(field.value).getTime() / 1000)] : []),
     set([seconds]) {
       const date = dateOf(seconds);

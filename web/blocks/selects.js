@@ -1,4 +1,5 @@
 // The elements that choose from a list. A multiple select is a native one that adds each choice to a row of chips.
+import { t } from '../languages/translate.js';
 import { whenConnected } from '../lib/connection.js';
 import { icon, make, setText } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
@@ -118,7 +119,7 @@ class Select {
       this.field.focus();
       this.#choose(this.get().filter((other) => other !== value));
     }, 'chip');
-    chip.ariaLabel = `Remove ${label}`;
+    chip.ariaLabel = t('Remove {name}', { name: label });
     chip.append(make('bdi', {}, label), icon('close'));
     return make('li', {}, chip);
   }
@@ -136,7 +137,7 @@ class Select {
     this.#choices = (page?.choices ?? source.known(query)).sort((a, b) => a.label.localeCompare(b.label));
     if (page?.hasMore) Object.assign(this.#search, { hidden: false, placeholder: source.searchLabel, ariaLabel: source.searchLabel });
     this.#found.hidden = this.#search.hidden;
-    if (!this.#found.hidden) setText(this.#found, page?.hasMore ? 'The list has only the first ones. Search for others.' : this.#choices.length > 0 ? 'The list has the matches.' : 'Nothing matches.');
+    if (!this.#found.hidden) setText(this.#found, page?.hasMore ? t('The list has only the first ones. Search for others.') : this.#choices.length > 0 ? t('The list has the matches.') : t('Nothing matches.'));
     this.set(this.get());
   }
 }
@@ -146,7 +147,7 @@ export function staticSelect(spec, slot) {
   const choices = [{ options: spec.options, label: '' }, ...objectsOf(spec.option_groups)].flatMap(({ label, options }) =>
     objectsOf(options).map((option) => ({ value: valueOf(option), label: lineOf(option.text), group: lineOf(label) })));
   const initial = new Map(objectsOf(initialOf(spec, 'option')).map((option) => [valueOf(option), lineOf(option.text)]));
-  return new Select(spec, slot, { placeholder: 'Choose an option', known: () => choices, labelOf: (value) => initial.get(value) }, [...initial.keys()]);
+  return new Select(spec, slot, { placeholder: t('Choose an option'), known: () => choices, labelOf: (value) => initial.get(value) }, [...initial.keys()]);
 }
 
 /** @type {Maker} */
@@ -154,7 +155,7 @@ export const userSelect = (spec, slot) => new Select(spec, slot, people(slot.cha
 
 /** @type {Maker} */
 export const channelSelect = (spec, slot) =>
-  new Select(spec, slot, { ...conversations({ include: ['public'] }), placeholder: 'Choose a channel' }, initialOf(spec, 'channel').map(ownId).filter(Boolean));
+  new Select(spec, slot, { ...conversations({ include: ['public'] }), placeholder: t('Choose a channel') }, initialOf(spec, 'channel').map(ownId).filter(Boolean));
 
 /** @type {Maker} */
 export function conversationSelect(spec, slot) {
@@ -180,7 +181,7 @@ export function optionGroup(spec, { budget, commit }) {
   return {
     node,
     field: node,
-    name: 'Options',
+    name: t('Options'),
     isMultiple,
     initial: objectsOf(initialOf(spec, 'option')).map(valueOf),
     get: () => [...new Set(boxes.filter(({ checked }) => checked).map(({ value }) => value))],

@@ -1,5 +1,6 @@
 // The blocks of one message or view, with what the user has entered. An update leaves unchanged blocks in the document.
 // In the others, an element with the same ids keeps its entry and the focus.
+import { t } from '../languages/translate.js';
 import { make, setText } from '../lib/dom.js';
 import { placeFocus } from '../lib/typing_focus.js';
 import { catalog } from '../markup/emoji.js';
@@ -37,7 +38,7 @@ import { paragraph } from './texts.js';
  */
 
 const ELEMENTS_MAX = 8000;
-const FOCUSABLE = 'input:not([hidden]), select, textarea, button';
+const FOCUSABLE = 'input:not([hidden]), select, textarea, button'; // not translated: a selector
 
 /** @param {Entry} entry */
 const stateOf = ({ control }) => control.get?.() ?? [];
@@ -83,7 +84,7 @@ export class Surface {
   #drawn = [];
   /** @type {Map<string, Entry>} */
   #entries = new Map();
-  #rest = paragraph(['The rest is too long to show.'], 'is-note');
+  #rest = paragraph([t('The rest is too long to show.')], 'is-note');
 
   /** @param {Owner} owner */
   constructor(owner) {
@@ -128,7 +129,7 @@ export class Surface {
 
   /** Shows what is missing or invalid, and returns whether nothing is. */
   validate() {
-    return !this.#showErrors((entry) => entry.control.problem?.() || (entry.control.field && isRequired(entry.block) && stateOf(entry).length === 0 ? 'This field is required.' : ''));
+    return !this.#showErrors((entry) => entry.control.problem?.() || (entry.control.field && isRequired(entry.block) && stateOf(entry).length === 0 ? t('This field is required.') : ''));
   }
 
   /** @param {Json} errors the app's, by block. Returns those that no element can show. */
@@ -217,7 +218,7 @@ export class Surface {
     const isAgreed = !isObject(spec.confirm) || await confirmedForApp(this.#owner.botId, spec.confirm);
     const entry = this.#entries.get(key);
     if (!entry) return false;
-    if (!isEqual([entry.spec.value, entry.spec.confirm], [spec.value, spec.confirm])) return !showError(entry, 'The app has changed this meanwhile. Nothing was sent.');
+    if (!isEqual([entry.spec.value, entry.spec.confirm], [spec.value, spec.confirm])) return !showError(entry, t('The app has changed this meanwhile. Nothing was sent.'));
     if (isAgreed && pressed?.href) window.open(pressed.href, '_blank', 'noopener,noreferrer');
     const { blockId, actionId } = entry;
     const state = stateOf(entry);

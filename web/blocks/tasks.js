@@ -1,4 +1,5 @@
 // Draws the steps of an agent: the blocks `plan` and `task_card`.
+import { t } from '../languages/translate.js';
 import { icon, make } from '../lib/dom.js';
 import { drawEach, linkNodes, wordNodes } from './inline.js';
 import { isObject, objectsOf, rowOf, textOf } from './json.js';
@@ -7,7 +8,7 @@ import { paragraph } from './texts.js';
 
 /** @typedef {(block: import('./json.js').Json, context: {budget: import('./inline.js').Budget}) => HTMLElement} Drawer */
 
-const SIGNS = { pending: ['clock', 'Waiting'], in_progress: ['more', 'In progress'], complete: ['check', 'Done'], error: ['alert', 'Failed'] };
+const SIGNS = { pending: ['clock', t('Waiting|task')], in_progress: ['more', t('In progress|task')], complete: ['check', t('Done|task')], error: ['alert', t('Failed|task')] };
 
 /** @type {Drawer} */
 export function taskElement({ title, status, details, output, sources }, { budget }) {
@@ -20,6 +21,6 @@ export function taskElement({ title, status, details, output, sources }, { budge
 }
 
 /** @type {Drawer} */
-export const planElement = ({ title, tasks }, context) => make('div', { class: 'block-plan', role: 'group', 'aria-label': 'Steps' },
+export const planElement = ({ title, tasks }, context) => make('div', { class: 'block-plan', role: 'group', 'aria-label': t('Steps') },
   textOf(title) ? paragraph(wordNodes(textOf(title), context.budget), 'block-title') : null,
   ...drawEach(objectsOf(tasks), context.budget, (task) => taskElement(task, context)));

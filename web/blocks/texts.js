@@ -71,7 +71,7 @@ export function objectNodes(text, budget) {
 }
 
 /** @type {(nodes: Piece[], look?: string) => HTMLElement} */
-export const paragraph = (nodes, look = '') => make('div', { class: `text ${look}`.trim(), dir: 'auto' }, ...nodes);
+export const paragraph = (nodes, look = '') => make('div', { class: `text ${look}`.trim(), dir: 'auto' }, ...nodes); // not translated: classes
 
 /** @type {(source: string, budget: Budget) => HTMLElement} Markdown with Slack's references. */
 export function markdownElement(source, budget) {

@@ -2,6 +2,7 @@
 import { MentionWarnings, isEveryoneAgreed } from '../attention/mention_warnings.js';
 import { addressed } from '../compose/typed_mentions.js';
 import { plainName } from '../files/file_words.js';
+import { t } from '../languages/translate.js';
 import { make } from '../lib/dom.js';
 import { held } from '../lib/held_calls.js';
 import { withEmoji } from '../markup/emoji.js';
@@ -49,10 +50,10 @@ export function edit(scheduler, item) {
   check();
   const keeps = item.files.map(() => make('input', { type: 'checkbox', checked: '' }));
   const notes = [...warnings.elements, ...item.files.map(({ name }, i) => make('label', { class: 'check' }, keeps[i], make('bdi', {}, plainName(name))))];
-  const title = isReminder ? 'Edit the reminder' : 'Edit the scheduled message';
-  return askTime(client, { title, submit: 'Save', unixMs: item.unixMs, label: 'Text', box, notes }, async (unixMs) => {
+  const title = isReminder ? t('Edit the reminder') : t('Edit the scheduled message');
+  return askTime(client, { title, submit: t('Save'), unixMs: item.unixMs, label: t('Text'), box, notes }, async (unixMs) => {
     const files = item.files.filter((_, i) => keeps[i].checked);
-    if (box.value.trim() === '' && files.length === 0) throw new Error('enter a text');
+    if (box.value.trim() === '' && files.length === 0) throw new Error(t('enter a text'));
     if (box.value === toTyped(stored)) return reschedule(scheduler, item, unixMs, { files });
     const text = outgoing(withEmoji(box.value.trimEnd()), stored);
     if (attention.asksAboutEveryone(channel) && !await isEveryoneAgreed(text, channel?.joinedCount ?? 0, stored)) return false;

@@ -1,6 +1,7 @@
 // The panel that lists scheduled messages and reminders. A cancelled one stays in it, to be brought back.
 import { withNames } from '../compose/named_text.js';
 import { plainName } from '../files/file_words.js';
+import { commaList, t } from '../languages/translate.js';
 import { confirmed } from '../lib/confirm.js';
 import { WAITING } from '../lib/connection.js';
 import { icon, make, setText } from '../lib/dom.js';
@@ -27,23 +28,23 @@ const COPY_MS = 10000; // for which its files may delay a cancellation
 
 /** @type {Record<string, string>} */
 const FAILURES = {
-  FORBIDDEN: 'It was not sent, because you may no longer write there.',
-  CHANNEL_NOT_FOUND: 'It was not sent, because the conversation is gone or you are no longer in it.',
-  CHANNEL_ARCHIVED: 'It was not sent, because the channel was archived.',
-  CHANNEL_RESTRICTED: 'It was not sent, because only some people may post there.',
-  TARGET_NOT_FOUND: 'It was not sent, because the message that it replies to is gone.',
-  FILE_NOT_FOUND: 'It was not sent, because one of its files was deleted.',
-  BATCH_TOO_LARGE: 'It was not sent, because it mentions too many people.',
-  USER_DISABLED: 'It was not sent, because your account was disabled in the meantime.',
-  TOO_LATE: 'It was not sent, because the server was unavailable for over an hour.',
-  RESTORED: 'It is on hold, because the chat was restored from a backup. It may have been sent before that.',
+  FORBIDDEN: t('It was not sent, because you may no longer write there.'),
+  CHANNEL_NOT_FOUND: t('It was not sent, because the conversation is gone or you are no longer in it.'),
+  CHANNEL_ARCHIVED: t('It was not sent, because the channel was archived.'),
+  CHANNEL_RESTRICTED: t('It was not sent, because only some people may post there.'),
+  TARGET_NOT_FOUND: t('It was not sent, because the message that it replies to is gone.'),
+  FILE_NOT_FOUND: t('It was not sent, because one of its files was deleted.'),
+  BATCH_TOO_LARGE: t('It was not sent, because it mentions too many people.'),
+  USER_DISABLED: t('It was not sent, because your account was disabled in the meantime.'),
+  TOO_LATE: t('It was not sent, because the server was unavailable for over an hour.'),
+  RESTORED: t('It is on hold, because the chat was restored from a backup. It may have been sent before that.'),
 };
 
 /** @param {Item} item */
 function noteOf({ failure, isQueued, copies, mayBeSent }) {
-  if (copies) return mayBeSent ? 'It is no longer scheduled, but may have been sent. Check the conversation.' : 'It is cancelled.';
-  if (isQueued) return 'It is set once you are connected.';
-  return failure ? FAILURES[failure] ?? 'It was not sent.' : '';
+  if (copies) return mayBeSent ? t('It is no longer scheduled, but may have been sent. Check the conversation.') : t('It is cancelled.');
+  if (isQueued) return t('It is set once you are connected.');
+  return failure ? FAILURES[failure] ?? t('It was not sent.') : '';
 }
 
 /** @param {Element} row */
@@ -65,7 +66,7 @@ export class ScheduledPanel {
     name: 'schedule',
     id: 'scheduled-panel',
     kind: 'list',
-    title: ['Scheduled'],
+    title: [t('Scheduled|list of messages')],
     content: [make('div', { class: 'panel-body', tabindex: '-1' }, this.#state, this.#list), make('p', { class: 'drafts-note' }, this.#outcome)],
     onDismiss: () => this.#close(),
   });
@@ -109,7 +110,7 @@ export class ScheduledPanel {
     const items = [...new Map(all.map((item) => [item.id, item])).values()].sort((a, b) => a.unixMs - b.unixMs || a.id.localeCompare(b.id));
     const edges = new Map([...this.#rows.values()].map((row) => [row, edgeOf(row)]));
     this.#rows = new Map(items.map((item) => {
-      const name = item.isReminder ? 'Reminder' : channels.nameOf(item.message.channelId);
+      const name = item.isReminder ? t('Reminder') : channels.nameOf(item.message.channelId);
       const look = JSON.stringify([item.id, item.message.channelId, name, noteOf(item), withNames(excerptOf(item.text, EXCERPT_MAX))]);
       return [look, this.#rows.get(look) ?? this.#rowOf(item, name)];
     }));
@@ -117,7 +118,7 @@ export class ScheduledPanel {
     for (const row of [...this.#list.children]) if (!rows.includes(row)) row.remove();
     rows.forEach((row, i) => { if (this.#list.children[i] !== row) this.#list.insertBefore(row, this.#list.children[i] ?? null); });
     if (hadFocus && !this.#list.contains(document.activeElement)) this.#panel.focus();
-    const empty = list.isLoaded && rows.length === 0 ? 'Nothing is scheduled. Choose “Schedule for later” beside Send, or type /remind.' : '';
+    const empty = list.isLoaded && rows.length === 0 ? t('Nothing is scheduled. Choose “Schedule for later” beside Send, or type /remind.') : '';
     const problem = tab.isConnected ? list.error.value && describe(list.error.value) : WAITING;
     setText(this.#state, this.isOpen.value ? problem || empty : '');
     if (edges.size > 0) this.#settle(rows.filter((row) => edges.get(row) !== edgeOf(row)));
@@ -135,30 +136,30 @@ export class ScheduledPanel {
   #rowOf(item, name) {
     const { channels } = this.#scheduler.parts;
     const { isReminder, failure, copies, text, message: { channelId, inThread, targetSequence } } = item;
-    const signOf = () => (channels.about(channelId)?.isDirect ? icon('people', 'Direct messages') : channels.isPrivate(channelId) ? icon('lock', 'Private') : '#');
+    const signOf = () => (channels.about(channelId)?.isDirect ? icon('people', t('Direct messages')) : channels.isPrivate(channelId) ? icon('lock', t('Private|channel')) : '#');
     const hasPlace = !isReminder && failure !== 'CHANNEL_NOT_FOUND';
     const href = inThread ? threadHash(channelId, Number(targetSequence)) : `#${encodeURIComponent(channelId)}`;
     const card = make(hasPlace ? 'a' : 'div', { class: 'hit', href: hasPlace ? href : null, draggable: 'false' },
-      make('span', { class: 'hit-place' }, make('span', { class: 'hit-channel' }, isReminder ? icon('clock') : signOf(), make('bdi', {}, name)), ' ', inThread ? 'In a thread' : ''), ' ',
+      make('span', { class: 'hit-place' }, make('span', { class: 'hit-channel' }, isReminder ? icon('clock') : signOf(), make('bdi', {}, name)), ' ', inThread ? t('In a thread') : ''), ' ',
       make('time', { datetime: new Date(item.unixMs).toISOString() }, fullText(item.unixMs)), ' ',
       make('span', { class: 'hit-text', dir: 'auto' }, ...withCustomEmoji(withNames(excerptOf(text, EXCERPT_MAX)))),
-      ...item.files.map((file) => make('span', { class: 'hit-file' }, icon('attach', 'File'), make('bdi', {}, plainName(file.name)))), ' ',
+      ...item.files.map((file) => make('span', { class: 'hit-file' }, icon('attach', t('File')), make('bdi', {}, plainName(file.name)))), ' ',
       noteOf(item) && make('span', { class: 'draft-context' }, noteOf(item)));
-    const copy = button('Copy text', () => copyBy(copy, toTyped(text)), 'text-button');
+    const copy = button(t('Copy text'), () => copyBy(copy, toTyped(text)), 'text-button');
     return make('li', { class: copies ? 'is-cancelled' : failure ? 'is-failed' : null, 'data-id': item.id }, card,
-      make('div', { class: 'draft-actions', role: 'group', 'aria-label': `${name}, ${fullText(item.unixMs)}` }, text && noteOf(item) ? copy : null,
-        ...Object.entries(this.#actionsOf(item)).map(([label, action]) => button(label, () => this.#attempt(item, action), 'text-button'))));
+      make('div', { class: 'draft-actions', role: 'group', 'aria-label': commaList([name, fullText(item.unixMs)]) }, text && noteOf(item) ? copy : null,
+        ...this.#actionsOf(item).map(([label, action]) => button(label, () => this.#attempt(item, action), 'text-button'))));
   }
 
-  /** @type {(item: Item) => Record<string, () => Promise<string | false>>} By label. Each resolves to what to tell. */
+  /** @type {(item: Item) => [label: string, action: () => Promise<string | false>][]} Each resolves to what to tell. */
   #actionsOf(item) {
-    if (item.isQueued) return {};
-    if (item.copies) return { [item.mayBeSent ? 'Schedule again' : 'Undo']: () => this.#restore(item) };
-    return {
-      'Edit or reschedule': async () => await edit(this.#scheduler, item) && 'The change is saved.',
-      'Send now': async () => await reschedule(this.#scheduler, item, 0) && 'It is on its way.',
-      Cancel: () => this.#cancel(item),
-    };
+    if (item.isQueued) return [];
+    if (item.copies) return [[item.mayBeSent ? t('Schedule again') : t('Undo'), () => this.#restore(item)]];
+    return [
+      [t('Edit or reschedule'), async () => await edit(this.#scheduler, item) && t('The change is saved.')],
+      [t('Send now'), async () => await reschedule(this.#scheduler, item, 0) && t('It is on its way.')],
+      [t('Cancel|a scheduled message'), () => this.#cancel(item)],
+    ];
   }
 
   /** @type {(item: Item, action: () => Promise<string | false>) => Promise<void>} */
@@ -166,7 +167,7 @@ export class ScheduledPanel {
     if (this.#busyIds.has(id)) return;
     this.#busyIds.add(id);
     setText(this.#outcome, '');
-    setText(this.#outcome, await action().catch((error) => (error.reason === 'CANCELLED' ? 'Nothing was changed.' : describe(error))) || '');
+    setText(this.#outcome, await action().catch((error) => (error.reason === 'CANCELLED' ? t('Nothing was changed.') : describe(error))) || '');
     this.#busyIds.delete(id);
     if (document.activeElement === document.body) this.#panel.focus();
   }
@@ -184,7 +185,7 @@ export class ScheduledPanel {
   async #cancel(item) {
     const { list } = this.#scheduler;
     const copies = await this.#copyFiles(item);
-    const question = { title: 'Delete the message and its files?', text: 'The files could not be copied in time, so Undo will bring back only the text.', action: 'Delete' };
+    const question = { title: t('Delete the message and its files?'), text: t('The files could not be copied in time, so Undo will bring back only the text.'), action: t('Delete') };
     if (!copies && !await confirmed(question)) return false;
     const cancelled = { ...item, files: copies ? item.files : [], copies: copies ?? [], mayBeSent: !await list.cancel(item) };
     this.cancelled.value = [...this.cancelled.value, cancelled].slice(-CANCELLED_MAX);
@@ -199,6 +200,6 @@ export class ScheduledPanel {
     const mustAsk = item.mayBeSent || item.failure || item.unixMs <= nowMs();
     if (!await (mustAsk ? edit(this.#scheduler, item) : reschedule(this.#scheduler, item, item.unixMs))) return false;
     this.cancelled.value = this.cancelled.value.filter((/** @type {Item} */ other) => other !== item);
-    return 'It is scheduled again.';
+    return t('It is scheduled again.');
   }
 }

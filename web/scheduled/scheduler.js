@@ -1,5 +1,6 @@
 // The part that loads on demand: "Send later", reminders, "Scheduled" in the sidebar, and the line above the message box.
 import { alertWith } from '../compose/send_alerts.js';
+import { t, tn } from '../languages/translate.js';
 import { QUEUED, queuedNote } from '../lib/connection.js';
 import { icon, make, part, setText } from '../lib/dom.js';
 import { UNHELD } from '../lib/held_calls.js';
@@ -21,10 +22,11 @@ const NOTE_MS = 8000;
 
 /** @param {import('./scheduled_list.js').Item[]} items of one conversation or thread */
 function hintOf(items) {
-  if (items.some(({ failure }) => failure)) return 'A scheduled message was not sent.';
+  if (items.some(({ failure }) => failure)) return t('A scheduled message was not sent.');
   if (items.length === 0) return '';
   const time = shortText(items[0].unixMs);
-  return items.length === 1 ? `A message is scheduled for ${time}.` : `${items.length} messages are scheduled, the first for ${time}.`;
+  return items.length === 1 ? t('A message is scheduled for {time}.', { time })
+    : tn('{count} message is scheduled, the first for {time}.', '{count} messages are scheduled, the first for {time}.', items.length, { time });
 }
 
 export class Scheduler {
@@ -32,7 +34,7 @@ export class Scheduler {
   list;
   #panel;
   #count = make('span');
-  #button = make('button', { type: 'button', class: 'place-row', id: 'scheduled-button', hidden: '' }, icon('clock'), 'Scheduled', this.#count);
+  #button = make('button', { type: 'button', class: 'place-row', id: 'scheduled-button', hidden: '' }, icon('clock'), t('Scheduled|list of messages'), this.#count);
   #hintText = make('span');
   #hint = make('button', { type: 'button', class: 'draft-hint', id: 'scheduled-hint', hidden: '' }, icon('clock'), this.#hintText);
 
@@ -50,7 +52,7 @@ export class Scheduler {
   }
 
   /** @param {number} [unixMs] is suggested */
-  askSendTime(unixMs) { return askTime(this.parts.client, { title: 'Schedule for later', submit: 'Schedule', unixMs }, async (chosenMs) => chosenMs); }
+  askSendTime(unixMs) { return askTime(this.parts.client, { title: t('Schedule for later'), submit: t('Schedule|verb'), unixMs }, async (chosenMs) => chosenMs); }
 
   /** @param {string} rest what follows /remind. Resolves to what to tell, or to false if the user has cancelled. */
   async remind(rest) {
@@ -59,14 +61,14 @@ export class Scheduler {
     const { text, unixMs = 0, isSure } = readReminder(rest, nowMs(), zones);
     if (isSure) return this.#setReminder(text, unixMs);
     const box = textBox(`/${rest}`, text);
-    return askTime(client, { title: 'Remind me', submit: 'Set reminder', unixMs, label: 'About', box }, (chosenMs) => this.#setReminder(box.value, chosenMs));
+    return askTime(client, { title: t('Remind me'), submit: t('Set reminder'), unixMs, label: t('About|what a reminder is about'), box }, (chosenMs) => this.#setReminder(box.value, chosenMs));
   }
 
   /** @param {string} address of a message. The reminder has none of its text, which may be deleted meanwhile. */
   async remindOf(address) {
     const box = textBox(address, '');
     const link = (publicRoot() + address).replaceAll('(', '%28').replaceAll(')', '%29');
-    const outcome = await askTime(this.parts.client, { title: 'Remind me about this message', submit: 'Set reminder', label: 'Note (optional)', box },
+    const outcome = await askTime(this.parts.client, { title: t('Remind me about this message'), submit: t('Set reminder'), label: t('Note (optional)'), box },
       (unixMs) => this.#setReminder(box.value, unixMs, link));
     if (!outcome) return;
     const note = alertWith(outcome);
@@ -83,8 +85,8 @@ export class Scheduler {
   /** @type {(typed: string, unixMs: number, link?: string) => Promise<string>} */
   async #setReminder(typed, unixMs, link = '') {
     const text = wellFormed([outgoing(withEmoji(typed.trim())), link].filter(Boolean).join('\n\n'));
-    if (!text) throw new Error('enter what to remind you of');
-    return await actions.append('remind', { text, unixMs }) ? `You will be reminded on ${fullText(unixMs)}.` : QUEUED;
+    if (!text) throw new Error(t('enter what to remind you of'));
+    return await actions.append('remind', { text, unixMs }) ? t('You will be reminded on {date}.', { date: fullText(unixMs) }) : QUEUED;
   }
 
   #draw() {

@@ -1,4 +1,5 @@
 // Presets and a custom time, with the result in words.
+import { t } from '../languages/translate.js';
 import { make, setText } from '../lib/dom.js';
 import { field } from '../lib/forms.js';
 import { nowMs } from './clock.js';
@@ -17,21 +18,21 @@ function choice(label = '') {
 
 export class TimePicker {
   #presets = presetsAt(nowMs(), deviceZone()).map(() => choice());
-  #custom = choice('Custom time');
+  #custom = choice(t('Custom time'));
   #date = make('input', { type: 'date', id: 'schedule-date' });
   #time = make('input', { type: 'time', id: 'schedule-time' });
-  #fields = make('div', { class: 'schedule-custom' }, field('Date', this.#date), field('Time', this.#time));
-  #zone = make('select', { id: 'schedule-zone' }, make('option', { value: deviceZone() }, `${nameOf(deviceZone())} (this device)`));
-  #zoneField = field('Time zone', this.#zone);
+  #fields = make('div', { class: 'schedule-custom' }, field(t('Date'), this.#date), field(t('Time|of day'), this.#time));
+  #zone = make('select', { id: 'schedule-zone' }, make('option', { value: deviceZone() }, t('{zone} (this device)', { zone: nameOf(deviceZone()) })));
+  #zoneField = field(t('Time zone'), this.#zone);
   #second = make('input', { type: 'checkbox' });
-  #repeat = make('label', { class: 'check' }, this.#second, 'This time occurs twice, as the clocks go back. Use the second.');
+  #repeat = make('label', { class: 'check' }, this.#second, t('This time occurs twice, as the clocks go back. Use the second.'));
   #note = make('span', { class: 'part-note', 'aria-live': 'polite' });
   #text = make('b', { role: 'status' });
   #givenMs;
   #unixMs = NaN;
   /** @type {HTMLElement[]} */
   elements = [
-    make('fieldset', { class: 'choices', 'aria-label': 'When' }, ...[...this.#presets, this.#custom].map(({ element }) => element)),
+    make('fieldset', { class: 'choices', 'aria-label': t('When') }, ...[...this.#presets, this.#custom].map(({ element }) => element)),
     this.#fields, this.#repeat, this.#zoneField,
   ];
 
@@ -51,7 +52,7 @@ export class TimePicker {
   /** @param {string[]} zones */
   offer([, saved]) {
     if (!saved || this.#zone.length > 1) return;
-    this.#zone.append(make('option', { value: saved }, `${nameOf(saved)} (your account)`));
+    this.#zone.append(make('option', { value: saved }, t('{zone} (your account)', { zone: nameOf(saved) })));
     this.#draw();
   }
 
@@ -66,9 +67,9 @@ export class TimePicker {
   }
 
   get #problem() {
-    if (Number.isNaN(this.#unixMs)) return 'Enter a date and a time.';
-    if (this.#unixMs <= nowMs()) return 'That time has passed.';
-    return this.#unixMs > nowMs() + AHEAD_MAX_MS ? 'Choose a time within a year.' : '';
+    if (Number.isNaN(this.#unixMs)) return t('Enter a date and a time.');
+    if (this.#unixMs <= nowMs()) return t('That time has passed.');
+    return this.#unixMs > nowMs() + AHEAD_MAX_MS ? t('Choose a time within a year.') : '';
   }
 
   /** @param {number} unixMs */
@@ -97,9 +98,9 @@ export class TimePicker {
     this.#zoneField.hidden = this.#zone.length < 2;
     setText(this.#text, this.#unixMs ? fullText(this.#unixMs, zone) : '');
     setText(this.#note, [
-      this.#problem || `The time zone is ${nameOf(zone)}.`,
-      isSkipped && 'The clocks skip the time that you entered, so it has moved forward.',
-      Math.abs(nowMs() - Date.now()) > WRONG_CLOCK_MS && `This device’s clock differs from the server’s, which says ${shortText(nowMs(), zone)}.`,
+      this.#problem || t('The time zone is {zone}.', { zone: nameOf(zone) }),
+      isSkipped && t('The clocks skip the time that you entered, so it has moved forward.'),
+      Math.abs(nowMs() - Date.now()) > WRONG_CLOCK_MS && t('This device’s clock differs from the server’s, which says {time}.', { time: shortText(nowMs(), zone) }),
     ].filter(Boolean).join(' '));
   }
 }

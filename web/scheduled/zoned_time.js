@@ -1,5 +1,6 @@
 // Converts between instants and the clocks of a time zone. A "wall" time is what those show, as milliseconds of UTC, so
 // each of its days has 24 hours.
+import { locale, t } from '../languages/translate.js';
 import { DAY_MS } from '../lib/times.js';
 
 export const MINUTE_MS = 60000;
@@ -38,17 +39,17 @@ export function presetsAt(nowMs, zone) {
   const morning = (/** @type {number} */ days) => instantsOf(midnightOf(wall) + days * DAY_MS + MORNING_MS, zone).instants[0];
   const toMonday = daysUntil(wall, 1);
   return [
-    ['In 20 minutes', nowMs + 20 * MINUTE_MS],
-    ['In 1 hour', nowMs + HOUR_MS],
-    morning(0) > nowMs + HOUR_MS ? ['This morning', morning(0)] : ['Tomorrow morning', morning(1)],
-    toMonday > 1 ? ['Next Monday', morning(toMonday)] : ['In a week', morning(7)],
+    [t('In 20 minutes'), nowMs + 20 * MINUTE_MS],
+    [t('In 1 hour'), nowMs + HOUR_MS],
+    morning(0) > nowMs + HOUR_MS ? [t('This morning'), morning(0)] : [t('Tomorrow morning'), morning(1)],
+    toMonday > 1 ? [t('Next Monday'), morning(toMonday)] : [t('In a week'), morning(7)],
   ];
 }
 
 /** @type {(unixMs: number, timeZone?: string) => string} */
 export const fullText = (unixMs, timeZone) => new Date(unixMs)
-  .toLocaleString([], { timeZone, weekday: 'long', year: 'numeric', month: 'long', day: 'numeric', hour: 'numeric', minute: '2-digit', timeZoneName: 'short' });
+  .toLocaleString(locale, { timeZone, weekday: 'long', year: 'numeric', month: 'long', day: 'numeric', hour: 'numeric', minute: '2-digit', timeZoneName: 'short' });
 
 /** @type {(unixMs: number, timeZone?: string) => string} */
 export const shortText = (unixMs, timeZone) => new Date(unixMs)
-  .toLocaleString([], { timeZone, weekday: 'short', month: 'short', day: 'numeric', hour: 'numeric', minute: '2-digit' });
+  .toLocaleString(locale, { timeZone, weekday: 'short', month: 'short', day: 'numeric', hour: 'numeric', minute: '2-digit' });

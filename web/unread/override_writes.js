@@ -1,5 +1,6 @@
 // Writes the overrides to the preferences. Those have no compare-and-set, so each lists the stamps of its latest writes.
 // A browser that misses its stamp there knows that another device has written over it.
+import { t } from '../languages/translate.js';
 import { tintOf } from '../lib/format.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { memory } from '../lib/memory.js';
@@ -73,7 +74,7 @@ export async function storeOverrides({ client, channels, attention, sidebar }, {
     } catch (error) {
       if (isTransient(error)) throw error;
       memory.keepUnreadMarks(own.filter(([, field]) => field === 'u0').map(([channelId, , value]) => [channelId, value ? toMark(value) : undefined]));
-      sidebar.tell('Your account cannot store more unread marks. Conversations stay unread in this browser only.');
+      sidebar.tell(t('Your account cannot store more unread marks. Conversations stay unread in this browser only.'));
     }
   }
   // Preferences are not announced, but a mark is, even one that does not move.

@@ -1,7 +1,7 @@
 // "Mark all as read": the question, and the undo. The cluster's marks move at once, so the undo consists of overrides.
+import { t, tn } from '../languages/translate.js';
 import { confirmed } from '../lib/confirm.js';
 import { part } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
 import { memory } from '../lib/memory.js';
 import { actions } from '../store/actions.js';
 import { markEntry, overrides } from '../store/overrides.js';
@@ -36,11 +36,12 @@ export const markOf = (place) => ({ sequence: place[0].sequence, count: place.le
 
 /** @param {Parts['channels']} channels */
 function question({ unread, totals }) {
-  const messages = plural(unread.reduce((sum, counts) => sum + counts.unread, 0), 'unread message');
+  const unreadMessages = tn('{count} unread message', '{count} unread messages', unread.reduce((sum, counts) => sum + counts.unread, 0));
   return [
-    unread.length > 0 && `This clears ${messages} in ${plural(unread.length, 'conversation')}.`,
-    totals.inbox > 99 ? 'Over 99 messages in your inbox will no longer be new.' : totals.inbox > 0 && `${plural(totals.inbox, 'message')} in your inbox will no longer be new.`,
-    'You can undo it afterwards.',
+    unread.length > 0 && tn('This clears {unreadMessages} in {count} conversation.', 'This clears {unreadMessages} in {count} conversations.', unread.length, { unreadMessages }),
+    totals.inbox > 99 ? t('Over 99 messages in your inbox will no longer be new.')
+      : totals.inbox > 0 && tn('{count} message in your inbox will no longer be new.', '{count} messages in your inbox will no longer be new.', totals.inbox),
+    t('You can undo it afterwards.'),
   ].filter(Boolean).join(' ');
 }
 
@@ -79,7 +80,7 @@ export async function askToReadAll(parts) {
   /** @type {{items: Item[], isWhole: boolean} | undefined} */
   let found = hasInbox ? undefined : { items: [], isWhole: true };
   if (hasInbox && tab.isConnected) scanInbox(client, true).then((scan) => { found = scan; }, () => {});
-  if (!await confirmed({ title: 'Mark all as read?', text: question(channels), action: 'Mark as read' })) return false;
+  if (!await confirmed({ title: t('Mark all as read?'), text: question(channels), action: t('Mark as read') })) return false;
 
   const known = found; // a later response may lack what is marked now
   const cleared = [...overridden, ...known?.items ?? []];
@@ -87,11 +88,11 @@ export async function askToReadAll(parts) {
   overrides.change(entries.filter(([, field]) => field[0] === 'u').map(([channelId, field]) => [channelId, field, null]));
   channels.readAll(unread);
   const newestMs = known && (known.items[0]?.unixMs ?? 0);
-  if (hasInbox) attention.attempt('The inbox was not marked as read', () => actions.submit('readInbox', '', { untilMs, ends, newestMs }));
-  sidebar.tell('Everything is marked as read.', () => {
+  if (hasInbox) attention.attempt(t('The inbox was not marked as read'), () => actions.submit('readInbox', '', { untilMs, ends, newestMs }));
+  sidebar.tell(t('Everything is marked as read.'), () => {
     sidebar.tell('');
     const isWaiting = actions.get('readInbox', '') && cleared.length === overridden.length;
-    if (isWaiting) attention.attempt('That was not undone', () => actions.submit('readInbox', '', { untilMs: 0, ends: [], newestMs: 0 }));
+    if (isWaiting) attention.attempt(t('That was not undone'), () => actions.submit('readInbox', '', { untilMs: 0, ends: [], newestMs: 0 }));
     restore(parts, marks, cleared, known?.isWhole ? untilMs : 0, entries);
   });
   part('sidebar-undo').focus();

@@ -1,6 +1,6 @@
 // The unread messages of one conversation or thread, oldest first. Its button marks only those that it shows.
+import { t, tn } from '../languages/translate.js';
 import { icon, make, setText } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
 import { button, describe } from '../lib/forms.js';
 import { memory } from '../lib/memory.js';
 import { hasRow, isKnownTo, isPlain } from '../lib/story.js';
@@ -42,9 +42,9 @@ export class UnreadGroup {
   #hasMore = false;
   #queue = Promise.resolve();
   #list = make('ol', { class: 'messages', role: 'list' });
-  #note = make('span', { role: 'status' }, 'Loading…');
-  #more = button('Show more', () => this.load(STEP), 'text-button');
-  #mark = button('Mark as read', () => this.#toggle());
+  #note = make('span', { role: 'status' }, t('Loading…'));
+  #more = button(t('Show more'), () => this.load(STEP), 'text-button');
+  #mark = button(t('Mark as read'), () => this.#toggle());
 
   /**
    * @param {import('../app.js').Parts} parts
@@ -59,8 +59,8 @@ export class UnreadGroup {
     const href = root ? threadHash(channelId, root) : item ? messageHash(channelId, item.sequence) : `#${encodeURIComponent(channelId)}`;
     this.#more.hidden = true;
     this.#mark.hidden = true;
-    this.element = make('div', { class: 'unread-group is-loading', role: 'group', 'aria-label': root ? `Thread in ${name}` : name },
-      make('h3', {}, make('a', { class: 'hit', href }, root ? icon('thread', 'Thread:') : null, make('bdi', {}, name))),
+    this.element = make('div', { class: 'unread-group is-loading', role: 'group', 'aria-label': root ? t('Thread in {channel}', { channel: name }) : name },
+      make('h3', {}, make('a', { class: 'hit', href }, root ? icon('thread', t('Thread:')) : null, make('bdi', {}, name))),
       this.#list, make('div', { class: 'unread-foot' }, this.#note, this.#more, this.#mark));
   }
 
@@ -103,7 +103,7 @@ export class UnreadGroup {
     if (!this.element.isConnected) return;
     const isTurned = more > 0 && this.#limit >= SHOWN_MAX;
     if (isTurned && this.#marked < this.#end) {
-      setText(this.#note, 'Mark these as read to see the next ones.');
+      setText(this.#note, t('Mark these as read to see the next ones.'));
       return;
     }
     if (isTurned) [this.#after, this.#limit, this.#dropped] = [this.#end, 0, this.#dropped + this.#counted.length];
@@ -154,8 +154,8 @@ export class UnreadGroup {
     this.#mark.hidden = false;
     if (!this.#hasMore && document.activeElement === this.#more) this.#mark.focus({ preventScroll: true });
     this.#more.hidden = !this.#hasMore;
-    setText(this.#mark, isRead ? 'Mark as unread' : this.#hasMore ? 'Mark these as read' : 'Mark as read');
-    setText(this.#note, this.#hasMore && left > 0 ? plural(left, 'more message') : isRead ? 'Read' : '');
+    setText(this.#mark, isRead ? t('Mark as unread') : this.#hasMore ? t('Mark these as read') : t('Mark as read'));
+    setText(this.#note, this.#hasMore && left > 0 ? tn('{count} more message', '{count} more messages', left) : isRead ? t('Read|these messages have been read') : '');
   }
 
   #toggle() {

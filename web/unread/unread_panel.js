@@ -1,8 +1,8 @@
 // The view of everything unread, and the entry of this folder's part that loads on demand. Groups keep their places
 // while it is open: one that is marked stays, and what arrives waits behind a button.
+import { t, tn } from '../languages/translate.js';
 import { whenConnected } from '../lib/connection.js';
 import { make, part, setText } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
 import { button, describe } from '../lib/forms.js';
 import { Panel } from '../lib/panel.js';
 import { movedTo } from '../make_private/moves.js';
@@ -64,15 +64,15 @@ export class UnreadPanel {
   #list = make('div', { id: 'unread-groups' });
   #kept = make('div', { id: 'unread-kept' }); // links to the offline copy
   #more = button('', () => this.#extend()[0]?.element.querySelector('a')?.focus());
-  #readAll = button('Mark all as read', async () => { if (await askToReadAll(this.#parts)) this.#close(); }, 'text-button');
+  #readAll = button(t('Mark all as read'), async () => { if (await askToReadAll(this.#parts)) this.#close(); }, 'text-button');
   #body = make('div', { class: 'panel-body', tabindex: '-1' }, this.#list, this.#status, this.#kept, this.#more);
-  #panel = new Panel({ name: 'unread', kind: 'list', title: ['Unread'], actions: [this.#readAll], content: [this.#body], onDismiss: () => this.#close() });
+  #panel = new Panel({ name: 'unread', kind: 'list', title: [t('Unread')], actions: [this.#readAll], content: [this.#body], onDismiss: () => this.#close() });
   #followSoon = paced(() => this.#follow());
 
   /** @param {Parts} parts */
   constructor(parts) {
     this.#parts = parts;
-    part('unread-close').setAttribute('aria-label', 'Close the unread messages');
+    part('unread-close').setAttribute('aria-label', t('Close the unread messages'));
     afterChange(() => [parts.channels.statesVersion, tab.inboxChanges, session.overridden], this.#followSoon);
     afterChange(() => [tab.isLocked, tab.name], () => this.#close());
   }
@@ -84,7 +84,7 @@ export class UnreadPanel {
     }
     this.#panel.open();
     part('unread-button').setAttribute('aria-expanded', 'true');
-    setText(this.#status, 'Loading…');
+    setText(this.#status, t('Loading…'));
     this.#more.hidden = true;
     this.#body.focus();
     this.#follow();
@@ -166,7 +166,7 @@ export class UnreadPanel {
     const { length } = this.#waiting;
     this.#more.hidden = length === 0;
     this.#readAll.hidden = part('read-all-button').hidden;
-    setText(this.#more, `Show ${plural(Math.min(length, STEP), 'more conversation')}`);
-    setText(this.#status, length > 0 ? '' : this.#groups.length > 0 ? 'There are no other unread conversations.' : 'You have read everything.');
+    setText(this.#more, tn('Show {count} more conversation', 'Show {count} more conversations', Math.min(length, STEP)));
+    setText(this.#status, length > 0 ? '' : this.#groups.length > 0 ? t('There are no other unread conversations.') : t('You have read everything.'));
   }
 }

@@ -1,5 +1,6 @@
 // The dialog that lists the apps, each with its global shortcuts.
 import { lineOf } from '../blocks/inline.js';
+import { t } from '../languages/translate.js';
 import { openDialog } from '../lib/dialog.js';
 import { closeOnBackdrop, icon, make } from '../lib/dom.js';
 import { avatar, nameElement } from '../people/names.js';
@@ -14,7 +15,7 @@ export function openAppList({ apps }, { home, shortcuts }) {
     ...features.shortcuts.filter(({ isForMessage }) => !isForMessage).map((shortcut) =>
       choiceRow(icon('shortcut'), lineOf(shortcut.name), [lineOf(shortcut.description)], () => shortcuts.run(botId, shortcut)))];
   const list = make('ul', { class: 'app-rows' });
-  const dialog = openDialog('apps-dialog', 'Apps', make('p', { class: 'part-note' }, 'Open an app, or run one of its shortcuts.'), list);
+  const dialog = openDialog('apps-dialog', t('Apps'), make('p', { class: 'part-note' }, t('Open an app, or run one of its shortcuts.')), list);
   closeOnBackdrop(dialog);
   dialog.addEventListener('close', follow(() => {
     const listed = session.apps ?? [];

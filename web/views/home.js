@@ -2,6 +2,7 @@
 import { newClientMessageId } from '../raftogram.js';
 import { SILENCE_MS } from '../apps/interactions.js';
 import { parseObject } from '../blocks/json.js';
+import { t } from '../languages/translate.js';
 import { whenConnected } from '../lib/connection.js';
 import { make, part, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe } from '../lib/forms.js';
@@ -15,9 +16,9 @@ export class Home {
   #parts;
   #botId = signal(''); // of the open conversation
   #chosenId = signal(''); // the app whose Home is asked for
-  #panel = make('section', { id: 'app-home', role: 'tabpanel', tabindex: '0', 'aria-label': 'Home', hidden: '' });
-  #tabs = ['Home', 'Messages'].map((label, i) => Object.assign(button(label, () => { this.#chosenId.value = i === 0 ? this.#botId.value : ''; }, ''), { role: 'tab' }));
-  #strip = make('div', { class: 'tabs', id: 'app-tabs', role: 'tablist', 'aria-label': 'App', hidden: '' }, ...this.#tabs);
+  #panel = make('section', { id: 'app-home', role: 'tabpanel', tabindex: '0', 'aria-label': t('Home|of an app'), hidden: '' });
+  #tabs = [t('Home|of an app'), t('Messages')].map((label, i) => Object.assign(button(label, () => { this.#chosenId.value = i === 0 ? this.#botId.value : ''; }, ''), { role: 'tab' }));
+  #strip = make('div', { class: 'tabs', id: 'app-tabs', role: 'tablist', 'aria-label': t('App'), hidden: '' }, ...this.#tabs);
   #visit = new AbortController();
   /** @type {{botId: string, viewId: string, hash: string, live: LiveBlocks} | undefined} it keeps its inputs while the messages show */
   #drawn;
@@ -37,7 +38,7 @@ export class Home {
       const unread = this.#chosenId.value && parts.channels.get(place.channelId)?.unread;
       count.hidden = !unread;
       setText(count, unread ? String(unread) : '');
-      this.#tabs[1].title = unread ? 'There are new messages.' : '';
+      this.#tabs[1].title = unread ? t('There are new messages.') : '';
     });
     watch(() => place.address, (address) => { if (address.includes('/')) this.#chosenId.value = ''; }, place.address); // a link to a message
     watch(() => {
@@ -78,11 +79,11 @@ export class Home {
     part('timeline').inert = isHome;
     timeline.scheduleSettle();
     if (!botId) return;
-    const note = make('p', { class: 'panel-status', role: 'status' }, 'Loading…');
+    const note = make('p', { class: 'panel-status', role: 'status' }, t('Loading…'));
     const request = { botId, isMessages: !isHome, clientMessageId: newClientMessageId() };
     const fail = (/** @type {unknown} */ error) => setText(note, describe(error));
     whenConnected(note, () => client.call('OpenHome', request, { ...CALL_OPTIONS, signal: left }))
-      .then(() => setTimeout(() => setText(note, `${nameText(botId)} has not shown its Home yet. It may not be running.`), SILENCE_MS), fail);
+      .then(() => setTimeout(() => setText(note, t('{app} has not shown its Home yet. It may not be running.', { app: nameText(botId) })), SILENCE_MS), fail);
     if (!isHome) return;
     this.#follow(botId, note, left).catch((error) => {
       fail(error);

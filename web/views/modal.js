@@ -6,6 +6,7 @@ import { openAppDialog } from '../blocks/app_dialog.js';
 import { wordNodes } from '../blocks/inline.js';
 import { parseObject, textOf } from '../blocks/json.js';
 import { Surface } from '../blocks/surface.js';
+import { t } from '../languages/translate.js';
 import { isOfInputMethod } from '../lib/composition.js';
 import { confirmed } from '../lib/confirm.js';
 import { whenConnected } from '../lib/connection.js';
@@ -37,7 +38,7 @@ const LABEL_EMOJI_MAX = 24;
 const KEEP_MS = 5 * 60000; // a stack closes after 55 minutes without a use
 const KEEP_CHECK_MS = 30000;
 const ACKNOWLEDGED_MS = 1000;
-const STILL_SENT = ' The form is sent: the app may still act on it after you close it.';
+const STILL_SENT = t('The form is sent: the app may still act on it after you close it.');
 
 /** @type {(element: HTMLElement, text: string) => void} */
 const setWords = (element, text) => element.replaceChildren(...wordNodes(text, { left: LABEL_EMOJI_MAX }));
@@ -76,7 +77,7 @@ export class Modal {
   /** @param {{client: import('../raftogram.js').Client, trigger: Trigger, botId: string, channelId: string, controller: AbortController, onStored: (trigger: Trigger) => void}} options */
   constructor(options) {
     this.#options = options;
-    const corner = Object.assign(button('', () => this.#dialog.close(), 'icon-button'), { ariaLabel: 'Close' });
+    const corner = Object.assign(button('', () => this.#dialog.close(), 'icon-button'), { ariaLabel: t('Close') });
     corner.append(icon('close'));
     const form = make('form', { class: 'app-form', novalidate: '' }, this.#body, make('div', { class: 'app-foot' }, this.#problem, this.#status, this.#cancel, this.#submit));
     form.addEventListener('submit', (/** @type {Event} */ event) => {
@@ -130,7 +131,7 @@ export class Modal {
     }
     this.#attempt = undefined;
     this.#draw();
-    this.#complain('This form can no longer be sent. Copy what you want to keep.');
+    this.#complain(t('This form can no longer be sent. Copy what you want to keep.'));
   }
 
   /** @param {View} view */
@@ -149,9 +150,9 @@ export class Modal {
   #draw() {
     const { content: { title, submit, close }, surface } = this.#top;
     const isStacked = this.#pages.length > 1;
-    setWords(this.#title, textOf(title) || 'Form');
+    setWords(this.#title, textOf(title) || t('Form'));
     setWords(this.#submit, textOf(submit));
-    setWords(this.#cancel, textOf(close) || (isStacked ? 'Back' : 'Cancel'));
+    setWords(this.#cancel, textOf(close) || (isStacked ? t('Back') : t('Cancel')));
     this.#submit.hidden = !textOf(submit) || this.#isEnded;
     this.#cancel.hidden = !submit && !close && !isStacked;
     this.#showProgress();
@@ -174,7 +175,7 @@ export class Modal {
   #showProgress() {
     const { state = 'answered', error, isSubmission } = this.#attempt ?? {};
     this.#status.dataset.state = state;
-    setText(this.#status, progressOf({ state, error, botId: this.#options.botId }) + (isSubmission && state === 'silent' ? STILL_SENT : ''));
+    setText(this.#status, progressOf({ state, error, botId: this.#options.botId }) + (isSubmission && state === 'silent' ? ` ${STILL_SENT}` : ''));
     this.#submit.ariaDisabled = isSubmission && (state === 'sending' || state === 'waiting') ? 'true' : null;
   }
 
@@ -227,7 +228,7 @@ export class Modal {
   async #escape(event) {
     event.preventDefault();
     const page = this.#top;
-    const isAgreed = !page.surface.isDirty || await confirmed({ title: 'Leave this form?', text: 'What you have entered will be lost.', action: 'Leave' });
+    const isAgreed = !page.surface.isDirty || await confirmed({ title: t('Leave this form?'), text: t('What you have entered will be lost.'), action: t('Leave|a form') });
     if (isAgreed && page === this.#top) this.#back();
   }
 

@@ -1,6 +1,7 @@
 // Runs apps' shortcuts, and offers those for a message.
 import { isPending, progressOf } from '../apps/buttons.js';
 import { lineOf } from '../blocks/inline.js';
+import { t } from '../languages/translate.js';
 import { openDialog } from '../lib/dialog.js';
 import { closeOnBackdrop, make, part } from '../lib/dom.js';
 import { CALL_OPTIONS, button } from '../lib/forms.js';
@@ -41,8 +42,8 @@ export class Shortcuts {
   offer(message, excerpt) {
     const rows = (session.apps ?? []).flatMap(({ botId, features }) => features.shortcuts.filter(({ isForMessage }) => isForMessage).map((shortcut) =>
       choiceRow(avatar(botId), lineOf(shortcut.name), [lineOf(shortcut.description), nameElement(botId)], () => this.run(botId, shortcut, message))));
-    const dialog = openDialog('shortcuts-dialog', 'App shortcuts', make('blockquote', { class: 'confirm-quote', dir: 'auto' }, excerpt),
-      make('p', { class: 'part-news', id: 'shortcuts-note' }, 'The app will see this message, even if it is not in this conversation.'), make('ul', { class: 'app-rows' }, ...rows));
+    const dialog = openDialog('shortcuts-dialog', t('App shortcuts'), make('blockquote', { class: 'confirm-quote', dir: 'auto' }, excerpt),
+      make('p', { class: 'part-news', id: 'shortcuts-note' }, t('The app will see this message, even if it is not in this conversation.')), make('ul', { class: 'app-rows' }, ...rows));
     dialog.setAttribute('aria-describedby', 'shortcuts-note');
     closeOnBackdrop(dialog);
     return new Promise((done) => { dialog.addEventListener('close', done); });
