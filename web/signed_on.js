@@ -5,6 +5,7 @@
 // browser's cookie then fits, but the link opens in a tab that has not begun the flow.
 import { loadSession, saveSession, tabNotes } from './accounts/session.js';
 import { make } from './lib/dom.js';
+import { t, translateDocument } from './languages/translate.js';
 
 /**
  * Ends the session that this login replaces. The request outlives this document.
@@ -22,6 +23,7 @@ function revoke(token) {
  * @param {...HTMLElement} choices
  */
 function show(title, why, ...choices) {
+  translateDocument();
   document.head.append(make('meta', { name: 'viewport', content: 'width=device-width, initial-scale=1' }),
     ...['style.css', 'accounts/accounts.css'].map((path) => make('link', { rel: 'stylesheet', href: new URL(path, import.meta.url).href })));
   document.body.replaceChildren(make('main', { class: 'login-screen' },
@@ -35,9 +37,9 @@ function show(title, why, ...choices) {
  * @returns {Promise<boolean>}
  */
 function isWanted(userId) {
-  const accept = make('button', { type: 'button', class: 'button' }, `Log in as @${userId}`);
-  const cancel = make('button', { type: 'button', class: 'button primary' }, 'Cancel');
-  show(`Are you @${userId}?`, 'This login did not begin in this tab. If someone sent you the link, cancel: they could read what you write.', accept, cancel);
+  const accept = make('button', { type: 'button', class: 'button' }, t('Log in as {username}', { username: `@${userId}` }));
+  const cancel = make('button', { type: 'button', class: 'button primary' }, t('Cancel'));
+  show(t('Are you {username}?', { username: `@${userId}` }), t('This login did not begin in this tab. If someone sent you the link, cancel: they could read what you write.'), accept, cancel);
   cancel.focus();
   return new Promise((done) => {
     accept.addEventListener('click', () => done(true));
@@ -53,11 +55,11 @@ async function storeResult() {
   const isOwn = tabNotes.take('signOnState') === new URLSearchParams(window.location.search).get('state');
   const ticket = tabNotes.take('ticket');
   if (result.identity) {
-    if (!isOwn || !ticket) return 'Connecting must end in the tab where it began. Start again.';
+    if (!isOwn || !ticket) return t('Connecting must end in the tab where it began. Start again.');
     tabNotes.set('offer', JSON.stringify({ ticket, identity: result.identity, name: result.name }));
     return '';
   }
-  if (!result.token) return result.error || 'the node sent no result';
+  if (!result.token) return result.error || t('the node sent no result');
   if (result.connected) {
     tabNotes.set('connected', result.connected); // the confirmed identity, which has ended the earlier session
   } else if (isOwn || await isWanted(result.userId)) {
@@ -66,7 +68,7 @@ async function storeResult() {
     revoke(result.token);
     return '';
   }
-  return saveSession(result) ? '' : 'This browser does not let the site store a login. Allow site data and try again.';
+  return saveSession(result) ? '' : t('This browser does not let the site store a login. Allow site data and try again.');
 }
 
 storeResult().then((problem) => {
@@ -76,5 +78,5 @@ storeResult().then((problem) => {
   target.hash = tabNotes.take('returnTo');
   // Without storage, the next document would not learn of the problem.
   if (tabNotes.get('signOnError') === problem) window.location.replace(target);
-  else show('Single sign-on failed', problem, make('a', { class: 'button primary', href: target.href }, 'Back to the chat'));
+  else show(t('Single sign-on failed'), problem, make('a', { class: 'button primary', href: target.href }, t('Back to the chat')));
 });

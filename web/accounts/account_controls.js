@@ -2,13 +2,13 @@
 import { AddressPrompt } from './address_prompt.js';
 import { confirmed } from '../lib/confirm.js';
 import { directory } from '../people/directory.js';
-import { plural } from '../lib/format.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { mail } from '../mail/mail.js';
 import { onDemand } from '../lib/on_demand.js';
 import { tabNotes } from './session.js';
 import { session } from '../store/state.js';
 import { loadSettings } from '../notifications/hours.js';
+import { t, tn } from '../languages/translate.js';
 
 const withAccountDialog = onDemand(() => import('./account_dialog.js'), { sheet: new URL('../lib/dialogs.css', import.meta.url) });
 
@@ -88,7 +88,7 @@ export class AccountControls {
 
   async #logOut() {
     const count = this.#unsentCount();
-    const text = `${plural(count, 'message or change has', 'messages or changes have')} not been sent, and will be discarded.`;
-    if (count === 0 || await confirmed({ title: 'Log out?', text, action: 'Discard and log out' })) this.#login.logOut();
+    const text = tn('{count} message or change has not been sent, and will be discarded.', '{count} messages or changes have not been sent, and will be discarded.', count);
+    if (count === 0 || await confirmed({ title: t('Log out?'), text, action: t('Discard and log out') })) this.#login.logOut();
   }
 }

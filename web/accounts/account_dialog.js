@@ -16,6 +16,7 @@ import { openTabbedDialog, section } from '../lib/tabbed_dialog.js';
 import { TokenList, apiTokenSections } from './token_list.js';
 import { actions } from '../store/actions.js';
 import { queuedNote } from '../lib/connection.js';
+import { commaList, t, tParts } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /**
@@ -36,30 +37,30 @@ function profileSection(options) {
   const { userId } = options;
   const name = input('profile-name', { name: 'name', autocomplete: 'name', dir: 'auto', placeholder: userId });
   name.value = actions.get('name', '')?.args.displayName ?? directory.account(userId)?.displayName ?? '';
-  const action = async () => (await actions.submit('name', '', { displayName: name.value.trim() }) ? 'Saved.' : queuedNote());
+  const action = async () => (await actions.submit('name', '', { displayName: name.value.trim() }) ? t('Saved.') : queuedNote());
   return make('section', { class: 'part' }, pictureEditor(options),
-    form({ id: 'profile-form', submit: 'Save name', action, look: '' }, field('Display name', name, `others mention you as @${userId}`)));
+    form({ id: 'profile-form', submit: t('Save name'), action, look: '' }, field(t('Display name'), name, t('others mention you as {username}', { username: `@${userId}` }))));
 }
 
 /** @param {Options} options */
 function passwordSection({ client, userId }) {
-  const current = passwordField('password-current', 'Current password', 'current-password');
-  const next = passwordField('password-new', 'New password', 'new-password');
+  const current = passwordField('password-current', t('Current password'), 'current-password');
+  const next = passwordField('password-new', t('New password'), 'new-password');
   const code = new CodeStep('password-code');
-  let wrong = 'The current password is wrong.';
+  let wrong = t('The current password is wrong.');
   const action = async () => {
     const params = { oldPassword: current.control.value, newPassword: next.control.value };
     const isChanged = await code.call(client, 'ChangePassword', params, { wrong }).catch((error) => {
-      if (error.outcomeUnknown) wrong = 'The current password is wrong. Your earlier try may have worked: then the new password is the current one.';
+      if (error.outcomeUnknown) wrong = t('The current password is wrong. Your earlier try may have worked: then the new password is the current one.');
       throw error;
     });
     if (!isChanged) return '';
     element.reset();
-    return 'Password changed.';
+    return t('Password changed.');
   };
-  const element = form({ id: 'password-form', submit: 'Change password', action, look: '' },
+  const element = form({ id: 'password-form', submit: t('Change password'), action, look: '' },
     usernameHint(userId), make('div', { class: 'field-pair' }, current.element, next.element), code.element);
-  return section('Password', 'Changing it logs you out on your other devices, and programs that use your API tokens stop working.', element);
+  return section(t('Password'), t('Changing it logs you out on your other devices, and programs that use your API tokens stop working.'), element);
 }
 
 /**
@@ -103,17 +104,17 @@ function loginSections(options, show) {
     document.getElementById('factor-button')?.focus();
   };
   const isProvided = isExternal && user?.isEmailConfirmed && loadSession()?.offeredEmail === undefined;
-  const shownAddress = email ? section('Email address', `${email}. Only you and admins see it.`) : null;
-  const news = signOn?.problem ? [`Single sign-on failed, and nothing has changed: ${signOn.problem}`]
-    : ['Single sign-on is connected. From now on, log in as ', make('bdi', {}, signOn?.connected ?? ''), '.'];
+  const shownAddress = email ? section(t('Email address'), t('{email}. Only you and admins see it.', { email })) : null;
+  const news = signOn?.problem ? [t('Single sign-on failed, and nothing has changed: {reason}', { reason: signOn.problem })]
+    : tParts('Single sign-on is connected. From now on, log in as {name}.', { name: make('bdi', {}, signOn?.connected ?? '') });
   return [
     signOn?.offer ? confirmSection(options.client, signOn.offer, userId) : null,
     signOn && !signOn.offer ? make('section', { class: 'part' }, make('p', { class: 'part-news', role: 'alert' }, ...news)) : null,
-    isExternal ? section('Single sign-on', 'You log in through your company’s login, which also manages your password and your roles.') : passwordSection(options),
+    isExternal ? section(t('Single sign-on'), t('You log in through your company’s login, which also manages your password and your roles.')) : passwordSection(options),
     user?.hasSecondFactor !== undefined && !isExternal ? ownFactorSection(client, user, factorChanged) : null,
     !isExternal && client.hello?.hasSignOn ? connectSection(options) : null,
     user && mail.isOn && !isProvided ? addressSection(options, user) : shownAddress,
-    section('Roles', roles.length > 0 ? roles.join(', ') : 'You have no role, so nothing is allowed. Ask an admin for one.'),
+    section(t('Roles'), roles.length > 0 ? commaList(roles) : t('You have no role, so nothing is allowed. Ask an admin for one.')),
   ];
 }
 
@@ -128,21 +129,21 @@ export async function openAccountDialog(options) {
     id: 'account-dialog',
     lead: avatar(userId),
     title: nameElement(userId, { withId: true }),
-    action: button('Log out', onLogout),
+    action: button(t('Log out'), onLogout),
     first: signOn || isForAddress ? 1 : 0,
     tabs: [
-      { label: 'Profile', render: () => [profileSection(options), statusSection(options)] },
-      { label: 'Login', render: (show) => loginSections(options, show) },
+      { label: t('Profile'), render: () => [profileSection(options), statusSection(options)] },
+      { label: t('Login|noun'), render: (show) => loginSections(options, show) },
       {
-        label: 'Sessions',
-        render: () => [section('Where you are logged in', 'If you do not recognize one, revoke it. That logs it out.', new TokenList(client, 'SESSION').element)],
+        label: t('Sessions'),
+        render: () => [section(t('Where you are logged in'), t('If you do not recognize one, revoke it. That logs it out.'), new TokenList(client, 'SESSION').element)],
       },
       {
-        label: 'API tokens',
-        render: () => apiTokenSections(client, 'A token is a password for a program, such as a script or an IRC app. Whoever has it can do all that you can.', { isExternal }),
+        label: t('API tokens'),
+        render: () => apiTokenSections(client, t('A token is a password for a program, such as a script or an IRC app. Whoever has it can do all that you can.'), { isExternal }),
       },
       {
-        label: 'Notifications',
+        label: t('Notifications'),
         isOffered: () => user?.hasSecondFactor !== undefined, // a node of an earlier release has neither
         render: (show) => (user ? notificationsTab({ client, user, hasMail: mail.isOn }, show) : []),
       },

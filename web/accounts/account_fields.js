@@ -2,10 +2,11 @@
 import { make } from '../lib/dom.js';
 import { input } from '../lib/forms.js';
 import { roleSentence } from './role_words.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {Map<string, import('./role_words.js').Grants | undefined>} Roles all that are configured */
 
-export const USERNAME_RULE = 'lowercase letters, digits, - and _';
+export const USERNAME_RULE = t('lowercase letters, digits, - and _');
 
 /**
  * The input for the id of a new account.
@@ -14,8 +15,8 @@ export const USERNAME_RULE = 'lowercase letters, digits, - and _';
  */
 export function newUsernameInput(id, autocomplete) {
   return input(id, {
-    name: 'username', autocomplete, required: '', autocapitalize: 'none', maxlength: '32',
-    pattern: String.raw`[a-z][a-z0-9_\-]{0,31}`, title: `Begin with a letter, and use only ${USERNAME_RULE}`,
+    name: 'username', autocomplete, required: '', autocapitalize: 'none', maxlength: '32', dir: 'ltr',
+    pattern: String.raw`[a-z][a-z0-9_\-]{0,31}`, title: t('Begin with a letter, and use only lowercase letters, digits, - and _'),
   });
 }
 
@@ -25,7 +26,7 @@ export function newUsernameInput(id, autocomplete) {
  */
 export function roleNote(all, role) {
   const grants = all.get(role);
-  return grants ? roleSentence(grants) : all.has(role) ? '' : 'No longer exists, and allows nothing.';
+  return grants ? roleSentence(grants) : all.has(role) ? '' : t('No longer exists, and allows nothing.');
 }
 
 /**
@@ -42,7 +43,7 @@ export function roleChoice(all, chosen) {
   const labels = boxes.map((box, i) => make('label', {}, box, make('span', { class: 'row-text' },
     make('b', { id: `role-${i}` }, box.value), make('small', { id: `role-${i}-note` }, roleNote(all, box.value)))));
   return {
-    element: make('fieldset', { class: 'choices' }, make('legend', {}, 'Roles'), ...labels),
+    element: make('fieldset', { class: 'choices' }, make('legend', {}, t('Roles')), ...labels),
     read: () => boxes.filter((box) => box.checked).map((box) => box.value),
   };
 }

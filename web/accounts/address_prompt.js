@@ -2,6 +2,7 @@
 import { part, setText } from '../lib/dom.js';
 import { mail } from '../mail/mail.js';
 import { loadSession, saveSession } from './session.js';
+import { t } from '../languages/translate.js';
 
 export class AddressPrompt {
   #namedAddress = '';
@@ -26,10 +27,11 @@ export class AddressPrompt {
     const isOther = isExternal && isEmailConfirmed && email?.toLowerCase() !== offeredEmail?.toLowerCase();
     this.#namedAddress = isOther ? email ?? '' : '';
     const isDismissed = dismissedAddress === this.#namedAddress;
-    const verb = email || offeredEmail ? 'Confirm' : 'Add';
-    const purpose = isExternal ? 'hear of missed messages' : 'can reset a forgotten password';
+    const [request, label] = email || offeredEmail
+      ? [isExternal ? t('Confirm your email address, so that you hear of missed messages.') : t('Confirm your email address, so that you can reset a forgotten password.'), t('Confirm…')]
+      : [isExternal ? t('Add your email address, so that you hear of missed messages.') : t('Add your email address, so that you can reset a forgotten password.'), t('Add…')];
     part('address-prompt').hidden = !mail.isOn || !canConfirm || isDismissed || !(isOther || isEmailConfirmed === false);
-    setText(part('address-prompt-text'), isOther ? `Your missed messages are mailed to ${email}.` : `${verb} your email address, so that you ${purpose}.`);
-    setText(part('address-prompt-button'), isOther ? 'Change…' : `${verb}…`);
+    setText(part('address-prompt-text'), isOther ? t('Your missed messages are mailed to {email}.', { email }) : request);
+    setText(part('address-prompt-button'), isOther ? t('Change…') : label);
   }
 }

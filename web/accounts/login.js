@@ -11,6 +11,7 @@ import { eraseCopy } from '../offline/vault.js';
 import { Renewal } from '../renewal/renewal.js';
 import { loadSession, saveSession, tabNotes, watchSession } from './session.js';
 import { session as known, tab } from '../store/state.js';
+import { t } from '../languages/translate.js';
 
 const withIdentityDialog = onDemand(() => import('./identity_dialog.js'));
 
@@ -40,9 +41,9 @@ async function fetchToken(url, slackMs) {
   const response = await fetch(url, {
     credentials: 'include', cache: 'no-store', headers: { accept: 'application/json' }, signal: AbortSignal.timeout(FETCH_MS + slackMs),
   });
-  if (!response.ok) throw new Error(`${url} answered ${response.status}`);
+  if (!response.ok) throw new Error(t('{url} answered {status}', { url, status: response.status }));
   const { token } = await response.json();
-  if (typeof token !== 'string' || token === '') throw new Error(`${url} answered without a token`);
+  if (typeof token !== 'string' || token === '') throw new Error(t('{url} answered without a token', { url }));
   return token;
 }
 
@@ -77,7 +78,7 @@ export class Login {
   start(client) {
     this.#client = client;
     this.#renewal = new Renewal(client, { load: loadSession, save: saveSession }, () => this.#adoptRenewed());
-    client.on('state', ({ state }) => { if (state === 'waiting') this.#screen.explainWait('Waiting for the server…'); });
+    client.on('state', ({ state }) => { if (state === 'waiting') this.#screen.explainWait(t('Waiting for the server…')); });
     if (!hasPendingLink() && (this.#session || kept() || !memory.hasAccounts)) return;
     this.#onLock();
     this.#screen.wait();
@@ -108,14 +109,14 @@ export class Login {
     let problem = '';
     if (rejectedToken) this.#refusals += 1;
     if (tokenUrl && this.#refusals > REFUSALS_MAX) {
-      problem = 'The automatic login was refused. Reload to try again, or ask an admin.';
+      problem = t('The automatic login was refused. Reload to try again, or ask an admin.');
     } else if (tokenUrl) {
       try {
         const fresh = await fetchToken(tokenUrl, this.#client.slackMs);
         keep(fresh);
         return fresh;
       } catch (error) {
-        problem = `The automatic login did not work: ${error.message}`;
+        problem = t('The automatic login did not work: {reason}', { reason: error.message });
       }
     }
     if (reason === 'TOKEN_EXPIRING') return ''; // nobody is interrupted before it is over
@@ -202,7 +203,7 @@ export class Login {
     if (this.#isEnding) return;
     this.#isEnding = true;
     this.#onLock();
-    this.#screen.wait(how === logOut ? 'Logging out…' : undefined);
+    this.#screen.wait(how === logOut ? t('Logging out…') : undefined);
     how(this.#client, this.#session, detail);
   }
 

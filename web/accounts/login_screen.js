@@ -10,6 +10,7 @@ import { isSharedComputer, setSharedComputer } from '../offline/lease.js';
 import { organization } from '../organization/organization.js';
 import { loadSession, tabNotes } from './session.js';
 import { imported } from '../lib/download.js';
+import { t, tParts } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('./invite_link.js').Invite} Invite */
@@ -25,36 +26,33 @@ import { imported } from '../lib/download.js';
 
 /** @type {Record<string, string>} */
 const TOKEN_REASONS = {
-  TOKEN_INVALID: 'The token is not valid here.',
-  TOKEN_EXPIRED: 'The token has expired.',
-  USER_DISABLED: 'This account is disabled.',
+  TOKEN_INVALID: t('The token is not valid here.'),
+  TOKEN_EXPIRED: t('The token has expired.'),
+  USER_DISABLED: t('This account is disabled.'),
 };
 
 /** @type {Record<string, string>} */
 const SESSION_ENDS = {
-  LOGGED_OUT: 'You have logged out.',
-  NOT_REVOKED: 'You are logged out in this browser, but the server could not confirm it. To be safe, log in later and revoke the old session in your account, under “Sessions”.',
-  TOKEN_EXPIRED: 'Your login has expired. Log in again to continue.',
-  TOKEN_INVALID: 'You were logged out from somewhere else. Log in again to continue.',
-  USER_DISABLED: 'Your account was disabled. Ask an admin to enable it.',
+  LOGGED_OUT: t('You have logged out.'),
+  NOT_REVOKED: t('You are logged out in this browser, but the server could not confirm it. To be safe, log in later and revoke the old session in your account, under “Sessions”.'),
+  TOKEN_EXPIRED: t('Your login has expired. Log in again to continue.'),
+  TOKEN_INVALID: t('You were logged out from somewhere else. Log in again to continue.'),
+  USER_DISABLED: t('Your account was disabled. Ask an admin to enable it.'),
 };
 
 /** @param {string} text */
 const alert = (text) => (text ? make('p', { class: 'form-error', role: 'alert' }, text) : null);
 
-const NOT_LOADED = 'The form could not be loaded. Reload the page.';
+const NOT_LOADED = t('The form could not be loaded. Reload the page.');
 const loadSteps = () => withNote(imported(() => import('./login_steps.js'))).catch(() => null);
 
 const LOGIN_BYTES_MAX = 254; // of an address
 const TOKEN_BYTES_MAX = 16384;
-const PASSWORD_FIRST = 'Have a password? Log in with it first, and connect single sign-on in your account.';
-const NEEDS_HTTPS = 'Others could read your password on its way. Open this page with https://, or ask an admin to set that up.';
+const PASSWORD_FIRST = t('Have a password? Log in with it first, and connect single sign-on in your account.');
+const NEEDS_HTTPS = t('Others could read your password on its way. Open this page with https://, or ask an admin to set that up.');
 
 /** @param {string} text */
 const lead = (text) => make('p', { id: 'login-why' }, text);
-
-/** @param {string} words precede the organization's name */
-const named = (words) => make('span', {}, words, organization.nameElement());
 
 /**
  * The choice is stored at once, so it also holds for single sign-on, and for the next person.
@@ -63,8 +61,8 @@ const named = (words) => make('span', {}, words, organization.nameElement());
 function sharedChoice({ hello }) {
   const box = make('input', { type: 'checkbox', id: 'login-shared', 'aria-describedby': 'login-shared-note', checked: isSharedComputer() ? '' : null });
   box.addEventListener('change', () => setSharedComputer(box.checked));
-  return hello?.forbidsOfflineCopy ? null : make('div', { class: 'login-shared' }, make('label', {}, box, 'This is a shared computer'),
-    make('small', { id: 'login-shared-note' }, 'Keeps no copy for reading offline. Remember to log out.'));
+  return hello?.forbidsOfflineCopy ? null : make('div', { class: 'login-shared' }, make('label', {}, box, t('This is a shared computer')),
+    make('small', { id: 'login-shared-note' }, t('Keeps no copy for reading offline. Remember to log out.')));
 }
 
 export class LoginScreen {
@@ -73,12 +71,12 @@ export class LoginScreen {
   #resolve = () => {};
 
   // Shown while there is nothing to ask, such as before a node has said how to log in.
-  wait(text = 'One moment…') { this.#show(named(''), lead(text)); }
+  wait(text = t('One moment…')) { this.#show(make('span', {}, organization.nameElement()), lead(text)); }
 
   /** @param {string} text replaces the text of wait(); a form stays as it is */
   explainWait(text) {
     if (!this.#element.isConnected || this.#element.querySelector('form')) return;
-    setText(this.#element.querySelector('#login-why'), tabNotes.get('ended') === 'NOT_REVOKED' ? `You are logged out in this browser. ${text}` : text);
+    setText(this.#element.querySelector('#login-why'), tabNotes.get('ended') === 'NOT_REVOKED' ? `${t('You are logged out in this browser.')} ${text}` : text);
   }
 
   /**
@@ -89,7 +87,7 @@ export class LoginScreen {
     const { client, invite, reason } = question;
     const wantsPassword = client.hello?.hasAccounts && !TOKEN_REASONS[reason];
     organization.load(client);
-    if ((invite || wantsPassword) && !window.isSecureContext) this.#show('This connection is not encrypted', lead(NEEDS_HTTPS));
+    if ((invite || wantsPassword) && !window.isSecureContext) this.#show(t('This connection is not encrypted'), lead(NEEDS_HTTPS));
     else if (pendingConfirmation()) this.#showConfirmation(question);
     else if (invite) this.#showInvite(question, invite);
     else if (wantsPassword) this.#showPassword(question);
@@ -105,9 +103,9 @@ export class LoginScreen {
   async demandSecondFactor(client, session, logOut) {
     this.wait();
     const [steps] = await Promise.all([loadSteps(), loadSheet(new URL('../lib/dialogs.css', import.meta.url).href).catch(() => {})]);
-    this.#show('Set up a second factor',
-      lead(`The account ${session.userId} must have one. Logging in then also takes a code from an app on your phone.`),
-      steps?.demandedSetup(client, session) ?? alert(NOT_LOADED), make('footer', {}, button('Log out', logOut, 'text-button')));
+    this.#show(t('Set up a second factor'),
+      lead(t('The account {username} must have one. Logging in then also takes a code from an app on your phone.', { username: session.userId })),
+      steps?.demandedSetup(client, session) ?? alert(NOT_LOADED), make('footer', {}, button(t('Log out'), logOut, 'text-button')));
   }
 
   /** @param {Answer | null} answer */
@@ -138,31 +136,31 @@ export class LoginScreen {
   /** @param {Question} question */
   #showPassword(question) {
     const { client } = question;
-    const username = input('login-username', { name: 'username', autocomplete: 'username', required: '', autocapitalize: 'none' }, { bytesMax: LOGIN_BYTES_MAX });
-    const password = passwordField('login-password', 'Password', 'current-password');
+    const username = input('login-username', { name: 'username', autocomplete: 'username', required: '', autocapitalize: 'none', dir: 'ltr' }, { bytesMax: LOGIN_BYTES_MAX });
+    const password = passwordField('login-password', t('Password'), 'current-password');
     const code = new CodeStep('login-code');
     const action = async () => {
       const name = username.value.trim();
       const result = await code.call(client, 'Login', { userId: name.includes('@') ? name : name.toLowerCase(), password: password.control.value });
       if (result) this.#loggedIn(result);
     };
-    const help = make('p', {}, 'New here, or forgot your password?', make('br'), 'Ask an admin for a link.');
+    const help = make('p', {}, t('New here, or forgot your password?'), make('br'), t('Ask an admin for a link.'));
     const offerReset = () => {
       if (!mail.isOn || help.querySelector('button')) return;
-      help.replaceChildren(button('Forgot your password?', () => this.#showForgotten(question, username.value), 'text-button'),
-        make('br'), 'New here? Ask an admin for an invite.');
+      help.replaceChildren(button(t('Forgot your password?'), () => this.#showForgotten(question, username.value), 'text-button'),
+        make('br'), t('New here? Ask an admin for an invite.'));
     };
     offerReset();
     mail.refresh(client).then(offerReset);
     const signOnError = tabNotes.take('signOnError');
     const signOn = this.#signOn(client);
-    this.#show(named('Log in to '),
+    this.#show(make('span', {}, ...tParts('Log in to {organization}', { organization: organization.nameElement() })),
       lead(SESSION_ENDS[tabNotes.take('ended')] ?? window.location.host),
-      alert(signOnError && `Single sign-on failed: ${signOnError}`),
-      signOn && sharedChoice(client), signOn, signOn && make('p', { class: 'part-note', id: 'login-hint' }, PASSWORD_FIRST), signOn && make('p', { class: 'login-or' }, 'or'),
-      form({ id: 'login-form', submit: 'Log in', action, look: signOn ? '' : 'primary' },
-        field('Username', username, 'or your email address'), password.element, code.element, signOn ? null : sharedChoice(client)),
-      make('footer', {}, help, button('Use a token instead', () => this.#showToken({ ...question, reason: '' }), 'text-button')));
+      alert(signOnError && t('Single sign-on failed: {reason}', { reason: signOnError })),
+      signOn && sharedChoice(client), signOn, signOn && make('p', { class: 'part-note', id: 'login-hint' }, PASSWORD_FIRST), signOn && make('p', { class: 'login-or' }, t('or')),
+      form({ id: 'login-form', submit: t('Log in'), action, look: signOn ? '' : 'primary' },
+        field(t('Username'), username, t('or your email address')), password.element, code.element, signOn ? null : sharedChoice(client)),
+      make('footer', {}, help, button(t('Use a token instead'), () => this.#showToken({ ...question, reason: '' }), 'text-button')));
   }
 
   /**
@@ -183,10 +181,10 @@ export class LoginScreen {
    */
   async #showForgotten(question, typed) {
     const steps = await loadSteps();
-    const back = (/** @type {string} */ look) => button('Back to the login', () => this.#showPassword(question), look);
-    const onSent = () => this.#showOutcome('Check your mail',
-      lead('If this account has a confirmed address, a link is on its way, and works for an hour. If nothing arrives, look in the spam folder, or ask an admin.'), back('button'));
-    this.#show('Forgot your password?', lead('You get a link with which you choose a new one.'),
+    const back = (/** @type {string} */ look) => button(t('Back to the login'), () => this.#showPassword(question), look);
+    const onSent = () => this.#showOutcome(t('Check your mail'),
+      lead(t('If this account has a confirmed address, a link is on its way, and works for an hour. If nothing arrives, look in the spam folder, or ask an admin.')), back('button'));
+    this.#show(t('Forgot your password?'), lead(t('You get a link with which you choose a new one.')),
       steps?.resetRequestForm(question.client, typed, onSent) ?? alert(NOT_LOADED), make('footer', {}, back('text-button')));
   }
 
@@ -203,17 +201,17 @@ export class LoginScreen {
     /** @param {import('../raftogram.js').User} user */
     const onConfirmed = ({ userId, email }) => {
       forgetInvite();
-      this.#showOutcome('Address confirmed', lead(`${email} is now the address of ${userId}.`), button('Continue', leave, 'button primary'));
+      this.#showOutcome(t('Address confirmed'), lead(t('{email} is now the address of {username}.', { email, username: userId })), button(t('Continue'), leave, 'button primary'));
     };
-    this.#show('Confirm your address', lead('Go on only if you have asked for this link. That account’s mail, such as password resets, will then come to you.'),
-      steps?.confirmationForm(client, pendingConfirmation(), loadSession(), onConfirmed) ?? alert(NOT_LOADED), make('footer', {}, button('Cancel', leave, 'text-button')));
+    this.#show(t('Confirm your address'), lead(t('Go on only if you have asked for this link. That account’s mail, such as password resets, will then come to you.')),
+      steps?.confirmationForm(client, pendingConfirmation(), loadSession(), onConfirmed) ?? alert(NOT_LOADED), make('footer', {}, button(t('Cancel'), leave, 'text-button')));
   }
 
   /** @param {Client} client */
   #signOn({ hello }) {
     if (!hello?.hasSignOn) return null;
     const link = make('a', { id: 'login-sign-on', class: 'button primary', href: 'login/oidc' },
-      `Continue with ${hello.signOnLabel || 'single sign-on'}`);
+      hello.signOnLabel ? t('Continue with {provider}', { provider: String(hello.signOnLabel) }) : t('Continue with single sign-on'));
     link.addEventListener('click', () => tabNotes.set('returnTo', window.location.hash));
     return link;
   }
@@ -222,20 +220,20 @@ export class LoginScreen {
   #showToken(question) {
     const { client, reason, tokenProblem } = question;
     const token = make('input', {
-      id: 'login-token', type: 'password', required: '', autocomplete: 'off', spellcheck: 'false', 'aria-describedby': 'login-why',
+      id: 'login-token', type: 'password', required: '', autocomplete: 'off', spellcheck: 'false', dir: 'ltr', 'aria-describedby': 'login-why',
     });
     const action = async () => {
       // A node closes the connection at a frame this long, which would look like an outage.
-      if (new Blob([token.value]).size > TOKEN_BYTES_MAX) throw new Error('this is too long to be a token');
-      if (token.value.trim() === '') throw new Error('paste a token first');
+      if (new Blob([token.value]).size > TOKEN_BYTES_MAX) throw new Error(t('this is too long to be a token'));
+      if (token.value.trim() === '') throw new Error(t('paste a token first'));
       this.close({ token: token.value.trim() });
     };
-    this.#show('Log in',
-      lead(`${TOKEN_REASONS[reason] ?? 'This chat needs a login.'} Paste the token that you were given.`),
+    this.#show(t('Log in'),
+      lead(`${TOKEN_REASONS[reason] ?? t('This chat needs a login.')} ${t('Paste the token that you were given.')}`),
       alert(tokenProblem),
-      form({ id: 'login-token-form', submit: 'Log in', action }, field('Token', token)),
+      form({ id: 'login-token-form', submit: t('Log in'), action }, field(t('Token'), token)),
       client.hello?.hasAccounts
-        ? make('footer', {}, button('Use a password instead', () => this.#showPassword(question), 'text-button')) : null);
+        ? make('footer', {}, button(t('Use a password instead'), () => this.#showPassword(question), 'text-button')) : null);
   }
 
   /**
@@ -249,11 +247,11 @@ export class LoginScreen {
       forgetInvite();
       this.close();
     };
-    const purpose = userId ? 'Then you can start chatting. If you had a password before, this replaces it and logs you out on other devices.' : 'You are invited. Create your account to start chatting.';
+    const purpose = userId ? t('Then you can start chatting. If you had a password before, this replaces it and logs you out on other devices.') : t('You are invited. Create your account to start chatting.');
     const isSwitch = currentUserId !== '' && currentUserId !== userId;
-    this.#show(userId ? 'Choose your password' : named('Join '),
-      lead(isSwitch ? `${purpose} Continuing logs ${currentUserId} out of this browser.` : purpose),
+    this.#show(userId ? t('Choose your password') : make('span', {}, ...tParts('Join {organization}', { organization: organization.nameElement() })),
+      lead(isSwitch ? `${purpose} ${t('Continuing logs {username} out of this browser.', { username: currentUserId })}` : purpose),
       module?.inviteForm(client, invite, (result) => this.#loggedIn(result), sharedChoice(client)) ?? alert(NOT_LOADED),
-      make('footer', {}, button(currentUserId ? `Stay logged in as ${currentUserId}` : 'I already have a login', dismiss, 'text-button')));
+      make('footer', {}, button(currentUserId ? t('Stay logged in as {username}', { username: currentUserId }) : t('I already have a login'), dismiss, 'text-button')));
   }
 }

@@ -7,6 +7,7 @@ import { askAndDo } from '../lib/question.js';
 import { MIDDLE, drawSquare, loadImage, sideOf } from '../people/square.js';
 import { actions } from '../store/actions.js';
 import { queuedNote } from '../lib/connection.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('../people/square.js').Crop} Crop */
 
@@ -26,7 +27,7 @@ function encode(canvas) {
     const [, image] = canvas.toDataURL('image/jpeg', quality).split(',');
     if (atob(image).length <= BYTES_MAX) return image;
   }
-  throw new Error('This picture has too much detail. Zoom in, or choose another one.');
+  throw new Error(t('This picture has too much detail. Zoom in, or choose another one.'));
 }
 
 /**
@@ -38,7 +39,7 @@ function cropper(image) {
   /** @type {Crop} */
   const crop = { ...MIDDLE };
   /** @type {HTMLCanvasElement} */
-  const canvas = make('canvas', { class: 'crop', tabindex: '0', role: 'img', 'aria-label': 'Preview. The arrow keys move the picture.' });
+  const canvas = make('canvas', { class: 'crop', tabindex: '0', role: 'img', 'aria-label': t('Preview. The arrow keys move the picture.') });
   const zoom = make('input', { id: 'picture-zoom', type: 'range', min: '1', max: ZOOM_MAX, step: '0.05', value: '1' });
   /** @type {(right: number, down: number) => void} both are fractions of the square's side */
   const move = (right, down) => {
@@ -81,10 +82,10 @@ async function edit(file, save) {
   const url = URL.createObjectURL(file);
   try {
     const image = await loadImage(url);
-    if (!image) throw new Error('This browser cannot read that file as an image. Choose a JPEG, PNG or WebP.');
+    if (!image) throw new Error(t('This browser cannot read that file as an image. Choose a JPEG, PNG or WebP.'));
     const { canvas, zoom } = cropper(image);
-    await askAndDo({ id: 'picture', title: 'Your picture', text: 'Drag it into place.', submit: 'Save picture', action: () => save(encode(canvas)) },
-      canvas, field('Zoom', zoom));
+    await askAndDo({ id: 'picture', title: t('Your picture'), text: t('Drag it into place.'), submit: t('Save picture'), action: () => save(encode(canvas)) },
+      canvas, field(t('Zoom|noun'), zoom));
   } finally {
     URL.revokeObjectURL(url);
   }
@@ -114,8 +115,8 @@ export function pictureEditor({ userId }) {
     }
     choose.focus();
   };
-  const choose = button('Choose a picture', () => chooser.click());
-  const remove = button('Remove picture', () => attempt(() => save('')), 'text-button');
+  const choose = button(t('Choose a picture'), () => chooser.click());
+  const remove = button(t('Remove picture'), () => attempt(() => save('')), 'text-button');
   remove.hidden = !directory.account(userId)?.avatarUrl;
   chooser.addEventListener('change', () => {
     const [file] = chooser.files;

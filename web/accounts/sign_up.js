@@ -3,13 +3,14 @@ import { USERNAME_RULE, newUsernameInput } from './account_fields.js';
 import { CodeStep, withCause } from '../second_factor/code_step.js';
 import { CALL_OPTIONS, field, form, input, passwordField } from '../lib/forms.js';
 import { mail } from '../mail/mail.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 
 const TYPING_PAUSE_MS = 250;
-const RESET_ENDED = 'This link has expired, was withdrawn or was already used. If you have had a password, “Forgot your password?” on the login screen mails a new link. Otherwise ask an admin.';
-const IN_DOUBT = 'This link or username is already used, perhaps by your earlier try. Enter the same username and password as then, or ask an admin.';
-const UNCLAIMED = 'An account with this username is waiting for its owner. If that is you, do not create another: ask an admin for your own link, which comes with your messages.';
+const RESET_ENDED = t('This link has expired, was withdrawn or was already used. If you have had a password, “Forgot your password?” on the login screen mails a new link. Otherwise ask an admin.');
+const IN_DOUBT = t('This link or username is already used, perhaps by your earlier try. Enter the same username and password as then, or ask an admin.');
+const UNCLAIMED = t('An account with this username is waiting for its owner. If that is you, do not create another: ask an admin for your own link, which comes with your messages.');
 
 /**
  * Fills in a readable id while a name is typed, until the user chooses one. The node transliterates: its tables are
@@ -44,7 +45,7 @@ function suggestUserId(client, name, username) {
 export function inviteForm(client, { code, userId }, onDone, choice) {
   const name = input('invite-name', { name: 'name', autocomplete: 'name', dir: 'auto' });
   const username = newUsernameInput('invite-username', 'username');
-  const password = passwordField('invite-password', 'Password', 'new-password');
+  const password = passwordField('invite-password', t('Password'), 'new-password');
   const step = new CodeStep('invite-code');
   username.value = userId;
   username.readOnly = userId !== '';
@@ -65,7 +66,7 @@ export function inviteForm(client, { code, userId }, onDone, choice) {
     });
     if (result) onDone(result);
   };
-  return form({ id: 'invite-form', submit: userId ? 'Set password' : 'Create account', action },
-    userId ? null : field('Display name', name, 'what others see'),
-    field('Username', username, userId ? 'you log in with this' : USERNAME_RULE), password.element, step.element, choice);
+  return form({ id: 'invite-form', submit: userId ? t('Set password') : t('Create account'), action },
+    userId ? null : field(t('Display name'), name, t('what others see')),
+    field(t('Username'), username, userId ? t('you log in with this') : USERNAME_RULE), password.element, step.element, choice);
 }

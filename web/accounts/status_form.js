@@ -1,12 +1,14 @@
 // Sets the user's status and "do not disturb".
 import { make } from '../lib/dom.js';
 import { button, field, form, input, select } from '../lib/forms.js';
-import { statusOf, untilText } from '../people/status.js';
+import { statusOf } from '../people/status.js';
 import { actions } from '../store/actions.js';
+import { locale, t } from '../languages/translate.js';
 
 const TEXT_BYTES_MAX = 256;
 const HOUR_MS = 3600000;
 const MORNING_HOUR = 8;
+const endTime = new Intl.DateTimeFormat(locale, { month: 'short', day: 'numeric', hour: 'numeric', minute: '2-digit' });
 
 /**
  * @param {number} days from today
@@ -19,12 +21,12 @@ function dayAt(days, hour) {
 
 /** @type {[string, () => number][]} */
 const ENDS = [
-  ['Never', () => 0],
-  ['In 30 minutes', () => Date.now() + HOUR_MS / 2],
-  ['In 1 hour', () => Date.now() + HOUR_MS],
-  ['In 4 hours', () => Date.now() + 4 * HOUR_MS],
-  ['Tomorrow morning', () => dayAt(1, MORNING_HOUR)],
-  ['In a week', () => dayAt(7, MORNING_HOUR)],
+  [t('Never'), () => 0],
+  [t('In 30 minutes'), () => Date.now() + HOUR_MS / 2],
+  [t('In 1 hour'), () => Date.now() + HOUR_MS],
+  [t('In 4 hours'), () => Date.now() + 4 * HOUR_MS],
+  [t('Tomorrow morning'), () => dayAt(1, MORNING_HOUR)],
+  [t('In a week'), () => dayAt(7, MORNING_HOUR)],
 ];
 
 /**
@@ -32,7 +34,7 @@ const ENDS = [
  * @returns {HTMLElement}
  */
 export function statusSection({ userId, onProfileChange }) {
-  const text = input('status-text', { autocomplete: 'off', dir: 'auto', placeholder: 'On holiday' }, { bytesMax: TEXT_BYTES_MAX });
+  const text = input('status-text', { autocomplete: 'off', dir: 'auto', placeholder: t('On holiday') }, { bytesMax: TEXT_BYTES_MAX });
   const quiet = make('input', { id: 'status-quiet', type: 'checkbox' });
   const end = select('status-end', []);
   let ends = ENDS;
@@ -42,7 +44,8 @@ export function statusSection({ userId, onProfileChange }) {
     text.setCustomValidity('');
     quiet.checked = status?.isQuiet ?? false;
     clear.hidden = status === null;
-    ends = status && untilText(status) ? [[`Keep it ${untilText(status)}`, () => Number(status.untilUnixMs)], ...ENDS] : ENDS;
+    const untilMs = Number(status?.untilUnixMs);
+    ends = untilMs > 0 ? [[t('Keep it until {date}', { date: endTime.format(untilMs) }), () => untilMs], ...ENDS] : ENDS;
     end.replaceChildren(...ends.map(([label]) => make('option', {}, label)));
   };
   const action = async () => {
@@ -51,19 +54,19 @@ export function statusSection({ userId, onProfileChange }) {
     const isStored = await actions.submit('status', userId, isSet ? status : {});
     onProfileChange();
     fill();
-    if (!isStored) return 'Others will see this once you are connected.';
-    return isSet ? 'Saved.' : 'You have no status.';
+    if (!isStored) return t('Others will see this once you are connected.');
+    return isSet ? t('Saved.') : t('You have no status.');
   };
-  const clear = button('Clear', () => {
+  const clear = button(t('Clear|verb'), () => {
     text.value = '';
     text.setCustomValidity('');
     quiet.checked = false;
     text.focus();
     element.requestSubmit();
   }, 'text-button');
-  const element = form({ id: 'status-form', submit: 'Save status', action, look: '' },
-    make('div', { class: 'field-pair' }, field('Status', text), field('Ends', end)),
-    make('label', { class: 'check' }, quiet, make('span', {}, 'Do not disturb ', make('small', {}, 'silences notifications on all your devices'))));
+  const element = form({ id: 'status-form', submit: t('Save status'), action, look: '' },
+    make('div', { class: 'field-pair' }, field(t('Status'), text), field(t('Ends|when a status ends'), end)),
+    make('label', { class: 'check' }, quiet, make('span', {}, `${t('Do not disturb')} `, make('small', {}, t('silences notifications on all your devices')))));
   element.querySelector('[type=submit]')?.after(clear);
   fill();
   return make('section', { class: 'part' }, element);

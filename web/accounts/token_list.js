@@ -1,29 +1,29 @@
 // Lists an account's sessions, API tokens or invites, revokes them, and creates API tokens.
 import { confirmed } from '../lib/confirm.js';
 import { make, setText } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
 import { CALL_OPTIONS, button, describe, field, form, input, secret, select } from '../lib/forms.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { DAY_MS, timeText } from '../lib/times.js';
 import { whenConnected } from '../lib/connection.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Token} Token */
 
 const KINDS = {
-  SESSION: { noun: 'session', began: 'Logged in', effect: 'The browser or program that uses it is logged out at once.' },
-  API: { noun: 'API token', began: 'Created', effect: 'Programs that use it stop working at once.' },
-  INVITE: { noun: 'invite', began: 'Created', effect: 'Its link stops working. Accounts that were created with it stay.' },
+  SESSION: { none: t('No sessions.'), question: t('Revoke this session?'), effect: t('The browser or program that uses it is logged out at once.') },
+  API: { none: t('No API tokens.'), question: t('Revoke this API token?'), effect: t('Programs that use it stop working at once.') },
+  INVITE: { none: t('No invites.'), question: t('Revoke this invite?'), effect: t('Its link stops working. Accounts that were created with it stay.') },
 };
 
-const NO_EXTERNAL_TOKENS = 'API tokens are turned off for people with single sign-on. Whoever runs your servers can allow them with auth.oidc.token_lifetime.';
+const NO_EXTERNAL_TOKENS = t('API tokens are turned off for people with single sign-on. Whoever runs your servers can allow them with auth.oidc.token_lifetime.');
 
 export class TokenList {
   #client;
   #kind;
   #userId;
   #list = make('ul', { class: 'rows' });
-  #status = make('p', { class: 'part-note', role: 'status' }, 'Loading…');
+  #status = make('p', { class: 'part-note', role: 'status' }, t('Loading…'));
   /** @type {HTMLElement} */
   element = make('div', { class: 'token-list', tabindex: '-1' }, this.#list, this.#status);
 
@@ -44,35 +44,38 @@ export class TokenList {
       const { tokens } = await whenConnected(this.#status, () => this.#client.call('ListTokens', { userId: this.#userId }, CALL_OPTIONS));
       const shown = tokens.filter(({ kind }) => kind === this.#kind).reverse().sort((a, b) => Number(b.isCurrent) - Number(a.isCurrent));
       this.#list.replaceChildren(...shown.map((token) => this.#row(token)));
-      setText(this.#status, shown.length === 0 ? `No ${KINDS[this.#kind].noun}s.` : '');
+      setText(this.#status, shown.length === 0 ? KINDS[this.#kind].none : '');
     } catch (error) {
-      setText(this.#status, `The list could not be loaded. ${describe(error)}`);
+      setText(this.#status, `${t('The list could not be loaded.')} ${describe(error)}`);
     }
   }
 
   /** @param {Token} token */
   #row(token) {
-    const began = `${KINDS[token.kind].began} ${timeText(token.createdUnixMs)}`;
-    const ends = Number(token.expiresUnixMs) > 0 ? `expires ${timeText(token.expiresUnixMs)}` : 'never expires';
+    const created = timeText(token.createdUnixMs);
+    const began = token.kind === 'SESSION' ? t('Logged in {date}', { date: created }) : t('Created {date}', { date: created });
+    const date = Number(token.expiresUnixMs) > 0 ? timeText(token.expiresUnixMs) : '';
+    const times = token.name ? `${began} · ${date ? t('expires {date}', { date }) : t('never expires')}`
+      : date ? t('Expires {date}', { date }) : t('Never expires');
     const title = token.name || began;
-    const uses = token.usesLeft ? ` · ${plural(token.usesLeft, 'use')} left` : '';
-    const revoke = button('Revoke', () => this.#revoke(token), 'button is-warning');
-    revoke.setAttribute('aria-label', `Revoke: ${title}`);
+    const uses = token.usesLeft ? ` · ${tn('{count} use left', '{count} uses left', token.usesLeft)}` : '';
+    const revoke = button(t('Revoke'), () => this.#revoke(token), 'button is-warning');
+    revoke.setAttribute('aria-label', t('Revoke: {name}', { name: title }));
     return make('li', {},
       make('div', { class: 'row-text' }, make('bdi', {}, title),
-        make('small', {}, token.name ? `${began} · ${ends}` : ends[0].toUpperCase() + ends.slice(1), uses)),
-      token.isCurrent ? make('span', { class: 'tag is-good' }, 'This browser') : revoke);
+        make('small', {}, times, uses)),
+      token.isCurrent ? make('span', { class: 'tag is-good' }, t('This browser')) : revoke);
   }
 
   /** @param {Token} token */
   async #revoke({ tokenId, kind }) {
-    const { noun, effect } = KINDS[kind];
-    if (!await confirmed({ title: `Revoke this ${noun}?`, text: effect, action: 'Revoke' })) return;
+    const { question, effect } = KINDS[kind];
+    if (!await confirmed({ title: question, text: effect, action: t('Revoke') })) return;
     try {
       await this.#client.call('RevokeToken', { tokenId }, CALL_OPTIONS);
     } catch (/** @type {any} */ error) {
       if (error.reason !== 'TOKEN_NOT_FOUND') {
-        setText(this.#status, `It was not revoked. ${describe(error)}`);
+        setText(this.#status, `${t('It was not revoked.')} ${describe(error)}`);
         return;
       }
     }
@@ -89,21 +92,21 @@ export class TokenList {
  */
 export function apiTokenSections(client, note, { userId = '', isExternal = false }) {
   const list = new TokenList(client, 'API', userId);
-  const name = input('token-name', { required: '', autocomplete: 'off', placeholder: 'Deploy script', dir: 'auto' });
-  const lifetime = select('token-lifetime', isExternal ? [['The longest time allowed', 0], ['1 day', DAY_MS]]
-    : [['90 days', 90 * DAY_MS], ['30 days', 30 * DAY_MS], ['1 year', 365 * DAY_MS], ['Never', 0]]);
+  const name = input('token-name', { required: '', autocomplete: 'off', placeholder: t('Deploy script'), dir: 'auto' });
+  const lifetime = select('token-lifetime', isExternal ? [[t('The longest time allowed'), 0], [t('1 day'), DAY_MS]]
+    : [[t('90 days'), 90 * DAY_MS], [t('30 days'), 30 * DAY_MS], [t('1 year'), 365 * DAY_MS], [t('Never'), 0]]);
   const action = async () => {
     const { token, expiresUnixMs } = await client.call('CreateToken', { name: name.value.trim(), ttlMs: lifetime.value, userId }, CALL_OPTIONS).catch((error) => {
       throw error.reason === 'EXTERNAL_ACCOUNT' ? new Error(NO_EXTERNAL_TOKENS) : error;
     });
     name.value = '';
     list.load();
-    return secret('token-secret', 'New token', token,
-      `Copy it now. It is not shown again.${Number(expiresUnixMs) > 0 ? ` It works until ${timeText(expiresUnixMs)}.` : ''}`);
+    return secret('token-secret', t('New token'), token,
+      Number(expiresUnixMs) > 0 ? t('Copy it now. It is not shown again. It works until {date}.', { date: timeText(expiresUnixMs) }) : t('Copy it now. It is not shown again.'));
   };
   return [
-    section('Create an API token', note, form({ id: 'token-form', submit: 'Create token', action },
-      make('div', { class: 'field-pair' }, field('Token name', name), field('Expires after', lifetime)))),
-    section('API tokens', '', list.element),
+    section(t('Create an API token'), note, form({ id: 'token-form', submit: t('Create token'), action },
+      make('div', { class: 'field-pair' }, field(t('Token name'), name), field(t('Expires after'), lifetime)))),
+    section(t('API tokens'), '', list.element),
   ];
 }

@@ -1,4 +1,5 @@
 // Finds each person's own address in the rows of a user export, which also has recovery addresses and managers.
+import { t } from '../languages/translate.js';
 
 /**
  * @typedef {object} Piece
@@ -93,10 +94,10 @@ const primaryOf = (cells) => cells.join(' ').match(/SMTP:([^\s+;,\]]+)/)?.[1];
  * @returns {Piece[]}
  */
 function piecesOf(cells, own) {
-  if (cells.some((cell) => cell.includes(EXTERNAL_MARK))) return [{ text: cells.filter(hasAt).join(', '), whyNot: 'external user' }];
+  if (cells.some((cell) => cell.includes(EXTERNAL_MARK))) return [{ text: cells.filter(hasAt).join(', '), whyNot: t('external user') }];
   const others = cells.filter((cell) => hasAt(cell) && cell !== own);
   const note = cells.filter((cell) => cell && !hasAt(cell)).slice(0, 3).join(' ');
-  return [own ? { text: own, note } : { text: note }, ...others.length > 0 ? [{ text: others.join(', '), whyNot: 'other column' }] : []];
+  return [own ? { text: own, note } : { text: note }, ...others.length > 0 ? [{ text: others.join(', '), whyNot: t('other column') }] : []];
 }
 
 /**
@@ -112,7 +113,7 @@ export function readTable(lines) {
     // A row without an address may mention mail, but leaves that column empty.
     if (next && !(header?.titles.length === next.titles.length && next.titles[header.columns[0]] === '')) {
       header = next;
-      return [{ text: `${next.titles.slice(0, 3).join(', ')}${next.titles.length > 3 ? ', …' : ''}`, whyNot: 'header' }];
+      return [{ text: `${next.titles.slice(0, 3).join(', ')}${next.titles.length > 3 ? ', …' : ''}`, whyNot: t('header|of a table') }];
     }
     const cells = header ? cellsOf(line, header.delimiter) : [];
     const isList = cells.length !== header?.titles.length && cells.every((cell) => !cell || hasAt(cell));
@@ -124,6 +125,6 @@ export function readTable(lines) {
     const candidates = columns.map((at) => (PRINCIPAL_TITLE.test(titles[at]) ? primaryOf(cells) : null) ?? cells[at] ?? '');
     const [own, ...others] = piecesOf(cells, candidates.find(hasAt) ?? '');
     const isInactive = cells.some((cell, at) => INACTIVE_VALUES.some(([title, value]) => value.test(cell) && title.test(titles[at] ?? '')));
-    return [isInactive ? { ...own, whyNot: 'not an active person' } : own, ...others];
+    return [isInactive ? { ...own, whyNot: t('not an active person') } : own, ...others];
   });
 }

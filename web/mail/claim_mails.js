@@ -6,6 +6,7 @@ import { Mailing } from './mailing.js';
 import { peoplePage } from '../people/people_search.js';
 import { DAY_MS } from '../lib/times.js';
 import { whenConnected } from '../lib/connection.js';
+import { t } from '../languages/translate.js';
 
 /**
  * @param {string} text
@@ -21,7 +22,7 @@ async function findUnclaimed(text) {
   } while (cursor);
   return users.map(({ userId, displayName, email }) => (email
     ? { label: email, note: `${displayName} · @${userId}`, invite: { userId } }
-    : { label: displayName, note: `@${userId}`, whyNot: 'no address', isProblem: true }));
+    : { label: displayName, note: `@${userId}`, whyNot: t('no address'), isProblem: true }));
 }
 
 /**
@@ -29,21 +30,21 @@ async function findUnclaimed(text) {
  * @param {string} text what the list was searched for
  */
 export async function openClaimMails(client, text) {
-  const lifetime = select('claim-lifetime', [['14 days', 14 * DAY_MS], ['7 days', 7 * DAY_MS], ['30 days', 30 * DAY_MS]]);
+  const lifetime = select('claim-lifetime', [[t('14 days'), 14 * DAY_MS], [t('7 days'), 7 * DAY_MS], [t('30 days'), 30 * DAY_MS]]);
   const mailing = new Mailing();
-  const status = make('p', { class: 'part-note', role: 'status' }, 'Loading…');
+  const status = make('p', { class: 'part-note', role: 'status' }, t('Loading…'));
   const action = async () => {
-    if (mailing.due.length === 0) throw new Error('Nobody in this list is waiting for a mail.');
+    if (mailing.due.length === 0) throw new Error(t('Nobody in this list is waiting for a mail.'));
     await mailing.send(client, () => ({ ttlMs: lifetime.value }));
   };
-  openDialog('claim-mail-dialog', 'Mail claim links',
-    make('p', { class: 'part-note' }, 'Whoever reads mail at an address gets that account and its private conversations, so check the list first.'),
-    form({ id: 'claim-mail-form', submit: 'Send invites', action }, status, mailing.element, field('Expire after', lifetime)));
+  openDialog('claim-mail-dialog', t('Mail claim links'),
+    make('p', { class: 'part-note' }, t('Whoever reads mail at an address gets that account and its private conversations, so check the list first.')),
+    form({ id: 'claim-mail-form', submit: t('Send invites'), action }, status, mailing.element, field(t('Expire after'), lifetime)));
   try {
     await whenConnected(status, () => mailing.load(client));
     mailing.show(await findUnclaimed(text));
-    setText(status, mailing.element.hidden ? 'Nobody in this list is waiting for a link.' : '');
+    setText(status, mailing.element.hidden ? t('Nobody in this list is waiting for a link.') : '');
   } catch (error) {
-    setText(status, `The list could not be loaded. ${describe(error)}`);
+    setText(status, `${t('The list could not be loaded.')} ${describe(error)}`);
   }
 }

@@ -3,6 +3,7 @@ import { make } from '../lib/dom.js';
 import { CALL_OPTIONS, field, form, input, passwordField, usernameHint } from '../lib/forms.js';
 import { MAIL_OPTIONS } from './mailing.js';
 import { section } from '../lib/tabbed_dialog.js';
+import { t, tParts } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {{token: string, userId: string} | null} Session that of this browser */
@@ -14,8 +15,8 @@ const ADDRESS_BYTES_MAX = 254;
  * @param {string} id
  */
 export const emailInput = (id) => input(id, {
-  name: 'email', inputmode: 'email', autocomplete: 'email', autocapitalize: 'none', required: '',
-  pattern: String.raw`\s*[^\s@]+@[^\s@]+\s*`, title: 'One address, such as ann@example.com',
+  name: 'email', inputmode: 'email', autocomplete: 'email', autocapitalize: 'none', dir: 'ltr', required: '',
+  pattern: String.raw`\s*[^\s@]+@[^\s@]+\s*`, title: t('One address, such as ann@example.com'),
 }, { bytesMax: ADDRESS_BYTES_MAX });
 
 /**
@@ -24,14 +25,14 @@ export const emailInput = (id) => input(id, {
  * @param {() => void} onDone
  */
 export function resetRequestForm(client, typed, onDone) {
-  const login = input('forgot-login', { name: 'username', autocomplete: 'username', required: '', autocapitalize: 'none' }, { bytesMax: ADDRESS_BYTES_MAX });
+  const login = input('forgot-login', { name: 'username', autocomplete: 'username', required: '', autocapitalize: 'none', dir: 'ltr' }, { bytesMax: ADDRESS_BYTES_MAX });
   login.value = typed;
   const action = async () => {
     const name = login.value.trim();
     await client.call('RequestPasswordReset', { login: name.includes('@') ? name : name.toLowerCase() }, CALL_OPTIONS);
     onDone();
   };
-  return form({ id: 'forgot-form', submit: 'Mail me a link', action }, field('Username', login, 'or your email address'));
+  return form({ id: 'forgot-form', submit: t('Mail me a link'), action }, field(t('Username'), login, t('or your email address')));
 }
 
 /**
@@ -61,21 +62,22 @@ export function confirmationForm(client, code, session, onDone) {
   const action = async () => {
     before ??= await readOwner(client, code, session);
     const { user } = await client.call('ConfirmEmail', { code }, CALL_OPTIONS).catch(async (error) => {
-      if (error.reason === 'EMAIL_TAKEN') throw new Error('This address belongs to another account, or is reserved. Ask an admin.');
+      if (error.reason === 'EMAIL_TAKEN') throw new Error(t('This address belongs to another account, or is reserved. Ask an admin.'));
       const now = await readOwner(client, code, session);
       if (before && now?.isEmailConfirmed && (!before.isEmailConfirmed || before.email !== now.email)) return { user: now };
       if (error.code !== 7 && error.code !== 5) throw error;
-      const spent = 'This link has expired or was already used.';
-      if (now?.isEmailConfirmed) throw new Error(`${spent} Your confirmed address is ${now.email}.`);
-      throw new Error(`${spent} ${now ? 'Ask' : 'If the connection dropped, it may have worked. Check that, or ask'} for a new one in your account, under “Login”.`);
+      const spent = t('This link has expired or was already used.');
+      if (now?.isEmailConfirmed) throw new Error(`${spent} ${t('Your confirmed address is {email}.', { email: now.email })}`);
+      throw new Error(`${spent} ${now ? t('Ask for a new one in your account, under “Login”.')
+        : t('If the connection dropped, it may have worked. Check that, or ask for a new one in your account, under “Login”.')}`);
     });
     onDone(user);
   };
-  return form({ id: 'confirm-email-form', submit: 'Confirm address', action });
+  return form({ id: 'confirm-email-form', submit: t('Confirm address'), action });
 }
 
 /** @param {string} email */
-const sentText = (email) => `Open the link that was mailed to ${email}. Nothing changes until then.`;
+const sentText = (email) => t('Open the link that was mailed to {email}. Nothing changes until then.', { email });
 
 /**
  * With single sign-on, a recent login stands for the password.
@@ -89,9 +91,9 @@ async function setWithoutPassword(client, email, beforeLogin) {
     return sentText(email);
   } catch (/** @type {any} */ error) {
     if (error.reason !== 'FORBIDDEN') throw error;
-    const link = make('a', { href: 'login/oidc' }, 'Log in again');
+    const link = make('a', { href: 'login/oidc' }, t('Log in again'));
     link.addEventListener('click', () => beforeLogin(email));
-    return make('span', {}, 'Nothing was mailed, because this needs a recent login. ', link, ', and you return to this form.');
+    return make('span', {}, ...tParts('Nothing was mailed, because this needs a recent login. {logInAgain}, and you return to this form.', { logInAgain: link }));
   }
 }
 
@@ -106,21 +108,23 @@ async function setWithoutPassword(client, email, beforeLogin) {
  */
 export function emailSection(client, { userId, email = '', isEmailConfirmed, isExternal }, code, { offered = '', typed = '', beforeLogin }) {
   const address = emailInput('email-address');
-  const password = passwordField('email-password', 'Your password', 'current-password');
+  const password = passwordField('email-password', t('Your password'), 'current-password');
   address.value = typed || (isEmailConfirmed ? '' : offered || email);
   const action = async () => {
     const params = { email: address.value.trim(), password: password.control.value };
     if (isExternal) return setWithoutPassword(client, params.email, beforeLogin);
-    if (!await code.call(client, 'SetEmail', params, { wrong: 'The password is wrong.', options: MAIL_OPTIONS })) return '';
+    if (!await code.call(client, 'SetEmail', params, { wrong: t('The password is wrong.'), options: MAIL_OPTIONS })) return '';
     password.control.value = '';
     return sentText(params.email);
   };
-  const addressField = field(isEmailConfirmed ? 'New address' : 'Address', address);
+  const addressField = field(isEmailConfirmed ? t('New address') : t('Address'), address);
   const fields = isExternal ? [addressField] : [usernameHint(userId), make('div', { class: 'field-pair' }, addressField, password.element), code.element];
-  const element = section('Email address', `For ${isExternal ? '' : 'a forgotten password, and for '}mail about missed messages. Only you and admins see it.`,
+  const note = isExternal ? t('For mail about missed messages. Only you and admins see it.')
+    : t('For a forgotten password, and for mail about missed messages. Only you and admins see it.');
+  const element = section(t('Email address'), note,
     email ? make('p', { class: 'part-state' }, make('bdi', {}, email),
-      make('span', { class: `tag ${isEmailConfirmed ? 'is-good' : 'is-bad'}` }, isEmailConfirmed ? 'confirmed' : 'not confirmed')) : null,
-    form({ id: 'email-form', submit: 'Mail a confirmation link', action, look: '' }, ...fields));
+      make('span', { class: `tag ${isEmailConfirmed ? 'is-good' : 'is-bad'}` }, isEmailConfirmed ? t('confirmed|email address') : t('not confirmed|email address'))) : null,
+    form({ id: 'email-form', submit: t('Mail a confirmation link'), action, look: '' }, ...fields));
   element.id = 'email-section';
   return element;
 }

@@ -5,6 +5,7 @@ import { CALL_OPTIONS, field } from '../lib/forms.js';
 import { Mailing } from './mailing.js';
 import { memory } from '../lib/memory.js';
 import { held } from '../lib/held_calls.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').User} User */
@@ -38,25 +39,25 @@ async function accountsByAddress(client) {
  */
 function recipientOf({ address, text, isRepeated, whyNot }, user) {
   if (whyNot) return { label: text, note: '', whyNot };
-  if (!address) return { label: text, note: '', whyNot: text.includes('@') ? 'invalid address' : 'no address', isProblem: true };
-  if (isRepeated) return { label: address, note: text, whyNot: 'listed twice' };
+  if (!address) return { label: text, note: '', whyNot: text.includes('@') ? t('invalid address') : t('no address'), isProblem: true };
+  if (isRepeated) return { label: address, note: text, whyNot: t('listed twice') };
   if (!user) return { label: address, note: text, invite: { email: address } };
-  if (user.isDisabled) return { label: address, note: `@${user.userId}`, whyNot: 'account is disabled', isProblem: true };
-  if (!user.isUnclaimed) return { label: address, note: `@${user.userId}`, whyNot: 'has an account' };
-  return { label: address, note: `Gets the account @${user.userId}, with its roles and channels`, invite: { userId: user.userId } };
+  if (user.isDisabled) return { label: address, note: `@${user.userId}`, whyNot: t('account is disabled'), isProblem: true };
+  if (!user.isUnclaimed) return { label: address, note: `@${user.userId}`, whyNot: t('has an account') };
+  return { label: address, note: t('Gets the account {username}, with its roles and channels', { username: `@${user.userId}` }), invite: { userId: user.userId } };
 }
 
 export class InviteAddresses {
   #client;
   #onChange;
   /** @type {HTMLTextAreaElement} */
-  #text = make('textarea', { id: 'invite-addresses', class: 'address-box', rows: '3', spellcheck: 'false', autocapitalize: 'none', autocomplete: 'off' });
+  #text = make('textarea', { id: 'invite-addresses', class: 'address-box', rows: '3', dir: 'ltr', spellcheck: 'false', autocapitalize: 'none', autocomplete: 'off' });
   #mailing = new Mailing(() => this.#onChange());
   /** @type {Promise<Map<string, User>> | null} */
   #accounts = null;
-  #restored = make('p', { class: 'part-note', hidden: '' }, 'This list was interrupted. Choose its roles, channels and dates again, and send the rest.');
+  #restored = make('p', { class: 'part-note', hidden: '' }, t('This list was interrupted. Choose its roles, channels and dates again, and send the rest.'));
   element = make('div', {}, this.#restored,
-    field('Email addresses', this.#text, 'paste them from a mail program or a spreadsheet, or leave this empty for a link'), this.#mailing.element);
+    field(t('Email addresses'), this.#text, t('paste them from a mail program or a spreadsheet, or leave this empty for a link')), this.#mailing.element);
 
   /**
    * @param {Client} client
@@ -111,7 +112,8 @@ export class InviteAddresses {
     const recipients = entries.slice(0, end < 0 ? undefined : end).map((entry) => recipientOf(entry, accounts.get(addressKey(entry.address))));
     if (end >= 0) {
       const { address, text } = entries[end];
-      recipients.push({ label: `${address || text} and all after it`, note: `A list has at most ${ENTRIES_MAX} addresses.`, whyNot: 'too many', isProblem: true });
+      const note = tn('A list has at most {count} address.', 'A list has at most {count} addresses.', ENTRIES_MAX, { count: ENTRIES_MAX });
+      recipients.push({ label: t('{email} and all after it', { email: address || text }), note, whyNot: t('too many|addresses'), isProblem: true });
     }
     this.#mailing.show(recipients);
     this.#onChange();
@@ -121,7 +123,7 @@ export class InviteAddresses {
   async send(settings) {
     this.#accounts = null; // people may have joined since
     await held('CreateInvite', () => this.#read());
-    if (this.count === 0) throw new Error('There is nobody in this list to invite.');
+    if (this.count === 0) throw new Error(t('There is nobody in this list to invite.'));
     this.#text.readOnly = true;
     this.#mailing.element.scrollIntoView({ block: 'nearest' });
     // Only the addresses: an export may have passwords.

@@ -1,5 +1,6 @@
 // Mails many invites through a relay that may throttle or be slow. ctl/mail/invite_run.c follows the same rules.
 import { addressKey } from './address_list.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Methods['CreateInvite'][0]} Invite */
@@ -66,7 +67,7 @@ export class InviteRun {
   /** @param {...State} states */
   tasksIn(...states) { return this.#tasks.filter(({ state }) => states.includes(state)); }
 
-  stop() { this.#whyStopped ||= 'Stopped.'; }
+  stop() { this.#whyStopped ||= t('Stopped.'); }
 
   /**
    * @param {(activity: string) => void} onProgress
@@ -74,16 +75,16 @@ export class InviteRun {
    */
   async run(onProgress) {
     while (!this.#whyStopped && this.tasksIn('waiting', 'sending').length > 0) {
-      if (this.#failures >= FAILURES_IN_A_ROW_MAX) return `Stopped after ${FAILURES_IN_A_ROW_MAX} failures in a row.`;
+      if (this.#failures >= FAILURES_IN_A_ROW_MAX) return tn('Stopped after {count} failure in a row.', 'Stopped after {count} failures in a row.', FAILURES_IN_A_ROW_MAX);
       let waitMs = POLL_MS;
       try {
         waitMs = await this.#step();
-        const awaited = this.tasksIn('sending').some(({ isResponseLost }) => isResponseLost) ? 'a response' : 'the mail server';
-        onProgress(waitMs > this.#paceMs ? `Waiting for ${awaited}.` : '');
+        const activity = this.tasksIn('sending').some(({ isResponseLost }) => isResponseLost) ? t('Waiting for a response.') : t('Waiting for the mail server.');
+        onProgress(waitMs > this.#paceMs ? activity : '');
       } catch (/** @type {any} */ error) {
         if (!UNANSWERED.includes(error.data?.status) || error.reason === 'CLOSED') throw error;
         this.#sentMs = Date.now();
-        onProgress('Waiting for a connection.');
+        onProgress(t('Waiting for a connection.'));
       }
       if (waitMs > 0) await new Promise((resolve) => { setTimeout(resolve, Math.min(waitMs, POLL_MS)); });
     }
@@ -128,8 +129,8 @@ export class InviteRun {
       if (found?.isSent) this.#move(task, 'sent');
       else if (found?.isPending) this.#move(task, 'sending');
       else if (task.state === 'waiting') continue;
-      else if (found && task.isResponseLost === false) this.#move(task, 'unconfirmed', new Error('The mail may still arrive, and its link works.'));
-      else if (task.losses >= LOSSES_MAX) this.#move(task, 'failed', new Error('Look under Mail for the cause.'));
+      else if (found && task.isResponseLost === false) this.#move(task, 'unconfirmed', new Error(t('The mail may still arrive, and its link works.')));
+      else if (task.losses >= LOSSES_MAX) this.#move(task, 'failed', new Error(t('Look under Mail for the cause.')));
       else this.#move(task, 'waiting');
     }
     this.#refreshedMs = Date.now();
@@ -143,7 +144,7 @@ export class InviteRun {
     if (this.#whyStopped) return;
     try {
       if (!isClaimed) await this.#client.call('CreateInvite', { ...task.invite, isMailed: true }, OPTIONS);
-      this.#move(task, isClaimed ? 'has an account' : 'sent');
+      this.#move(task, isClaimed ? 'has an account' : 'sent'); // not translated: a State
     } catch (error) {
       this.#noteError(task, error);
     }
@@ -165,7 +166,7 @@ export class InviteRun {
       if (isLost) this.#resumeMs = this.#refreshedMs + POLL_MS;
       this.#move(task, 'sending');
     } else if (error.reason === 'TOO_MANY_TOKENS') {
-      this.#whyStopped = 'An admin can have 1,000 open invites. Go on when some are used, or let another admin go on.';
+      this.#whyStopped = t('An admin can have 1,000 open invites. Go on when some are used, or let another admin go on.');
     } else {
       this.#move(task, isUnknown ? 'unconfirmed' : 'failed', error);
     }
@@ -180,7 +181,7 @@ export class InviteRun {
     const now = Date.now();
     const askedMs = Number(error.data.retryAfterS) * 1000;
     if (Math.max(askedMs, now - this.#sentMs) >= PATIENCE_MS) {
-      this.#whyStopped = 'The mail server takes no more for now. Its daily quota may be used up.';
+      this.#whyStopped = t('The mail server takes no more for now. Its daily quota may be used up.');
     }
     task.dueMs = now + Math.max(askedMs, backoffMs(task.deferrals));
     task.deferrals += 1;

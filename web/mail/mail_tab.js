@@ -7,32 +7,33 @@ import { MAIL_OPTIONS } from './mailing.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { timeText } from '../lib/times.js';
 import { whenConnected } from '../lib/connection.js';
+import { t } from '../languages/translate.js';
 
 /** @param {{client: import('../raftogram.js').Client, ownUserId: string}} admin */
 export function mailTab({ client, ownUserId }) {
   const list = make('ul', { class: 'rows', id: 'mail-failures' });
-  const status = make('p', { class: 'part-note', id: 'mail-status', role: 'status' }, 'Loading…');
+  const status = make('p', { class: 'part-note', id: 'mail-status', role: 'status' }, t('Loading…'));
   const load = async () => {
     try {
       const { failures, lastSentUnixMs } = await whenConnected(status, () => client.call('GetMailStatus', {}, CALL_OPTIONS));
       list.replaceChildren(...failures.map(({ unixMs, purpose, userId, error }) => make('li', {}, make('div', { class: 'row-text' },
-        make('bdi', {}, error), make('small', {}, [timeText(unixMs), purpose, userId && `to @${userId}`].filter(Boolean).join(' · '))))));
-      const last = Number(lastSentUnixMs) > 0 ? ` The last mail was accepted ${timeText(lastSentUnixMs)}.` : '';
-      setText(status, `${failures.length === 0 ? 'None.' : 'Newest first.'}${last}`);
+        make('bdi', {}, error), make('small', {}, [timeText(unixMs), purpose, userId && t('to {username}', { username: `@${userId}` })].filter(Boolean).join(' · '))))));
+      const last = Number(lastSentUnixMs) > 0 ? ` ${t('The last mail was accepted {date}.', { date: timeText(lastSentUnixMs) })}` : '';
+      setText(status, `${failures.length === 0 ? t('None.|no failures') : t('Newest first.')}${last}`);
     } catch (error) {
-      setText(status, `The list could not be loaded. ${describe(error)}`);
+      setText(status, `${t('The list could not be loaded.')} ${describe(error)}`);
     }
   };
   const address = emailInput('test-mail-address');
   address.value = directory.account(ownUserId)?.email ?? '';
   const action = async () => {
     await client.call('TestMail', { email: address.value.trim() }, MAIL_OPTIONS).finally(load);
-    return 'The mail server has accepted it. If it does not arrive, look in the spam folder.';
+    return t('The mail server has accepted it. If it does not arrive, look in the spam folder.');
   };
   load();
   return [
-    section('Send a test mail', 'This server mails invites, password resets and missed messages.',
-      form({ id: 'test-mail-form', submit: 'Send test mail', action }, field('To', address))),
-    section('Recent failures', '', status, make('div', { class: 'token-list' }, list)),
+    section(t('Send a test mail'), t('This server mails invites, password resets and missed messages.'),
+      form({ id: 'test-mail-form', submit: t('Send test mail'), action }, field(t('To|recipient'), address))),
+    section(t('Recent failures'), '', status, make('div', { class: 'token-list' }, list)),
   ];
 }

@@ -1,10 +1,10 @@
 // A list of invites to mail. It shows who will get one before anything is sent, and then the result for each.
 import { make, setText } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
 import { button, describe } from '../lib/forms.js';
 import { InviteRun, mailedInvites, recipientKey } from './invite_run.js';
 import { mail } from './mail.js';
 import { held } from '../lib/held_calls.js';
+import { commaList, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Methods['CreateInvite'][0]} Invite */
@@ -22,28 +22,35 @@ export const MAIL_OPTIONS = { retry: true, timeoutMs: 60000 };
 
 /** @type {Record<string, string>} */
 const LOOKS = { sent: 'is-good', failed: 'is-bad', unconfirmed: 'is-bad' };
+const TAGS = {
+  waiting: t('waiting|invite'), sending: t('sending|invite'), sent: t('sent|invite'),
+  'has an account': t('has an account'), failed: t('failed|invite'), unconfirmed: t('unconfirmed|invite'),
+};
 
 /**
  * A node of an earlier release would create the invite, and mail nothing.
  * @param {Client} client
  */
 export async function requireMail(client) {
-  if (!await held('CreateInvite', () => mail.refresh(client))) throw new Error('This server sends no mail.');
+  if (!await held('CreateInvite', () => mail.refresh(client))) throw new Error(t('This server sends no mail.'));
 }
 
-/**
- * @param {number} count
- * @param {string} what
- */
-const counted = (count, what) => (count > 0 ? `, ${count} ${what}` : '');
+/** @type {(first: string, others: {failed?: number, unconfirmed?: number, leftOut: number}) => string} */
+function summaryOf(first, { failed, unconfirmed, leftOut }) {
+  const counts = [first];
+  if (failed) counts.push(tn('{count} failed|invites', '{count} failed|invites', failed, { count: failed }));
+  if (unconfirmed) counts.push(tn('{count} unconfirmed|invites', '{count} unconfirmed|invites', unconfirmed, { count: unconfirmed }));
+  if (leftOut) counts.push(tn('{count} left out|recipients', '{count} left out|recipients', leftOut, { count: leftOut }));
+  return t('{counts}.|as in “3 sent, 1 failed.”', { counts: commaList(counts) });
+}
 
 export class Mailing {
   #summary = make('p', { class: 'part-note', role: 'status' });
-  #list = make('ul', { class: 'rows', tabindex: '0', 'aria-label': 'Recipients' });
+  #list = make('ul', { class: 'rows', tabindex: '0', 'aria-label': t('Recipients') });
   /** @type {HTMLInputElement} */
   #again = make('input', { type: 'checkbox' });
-  #againLabel = make('label', { class: 'mailing-again' }, this.#again, 'Also mail those who have an invite, and replace it');
-  #stop = button('Stop', () => this.#run?.stop());
+  #againLabel = make('label', { class: 'mailing-again' }, this.#again, t('Also mail those who have an invite, and replace it'));
+  #stop = button(t('Stop|verb'), () => this.#run?.stop());
   /** @type {HTMLElement} */
   element = make('div', { class: 'mailing token-list', hidden: '' },
     make('div', { class: 'mailing-head' }, this.#summary, this.#stop), this.#list, this.#againLabel);
@@ -74,7 +81,7 @@ export class Mailing {
   #isInvited({ invite }) { return invite !== undefined && this.#invited.get(recipientKey(invite)) === (this.isForGuests && !invite.userId); }
 
   /** @param {Recipient} recipient */
-  #whyNot(recipient) { return recipient.whyNot ?? (this.#isInvited(recipient) && !this.#again.checked ? 'sent already' : ''); }
+  #whyNot(recipient) { return recipient.whyNot ?? (this.#isInvited(recipient) && !this.#again.checked ? t('sent already|invite') : ''); }
 
   /**
    * Finds out who has a working mailed invite.
@@ -94,7 +101,7 @@ export class Mailing {
     this.#list.replaceChildren(...this.#rows.values());
     this.element.hidden = recipients.length === 0;
     this.#againLabel.hidden = !recipients.some((recipient) => this.#isInvited(recipient));
-    setText(this.#summary, `${plural(this.due.length, 'invite')} to send${counted(this.#rows.size - this.due.length, 'left out')}.`);
+    setText(this.#summary, summaryOf(tn('{count} invite to send', '{count} invites to send', this.due.length), { leftOut: this.#rows.size - this.due.length }));
   }
 
   /**
@@ -118,7 +125,7 @@ export class Mailing {
       invite,
       onState: (state, error) => {
         if (state === 'sent') this.#invited.set(recipientKey(invite), invite.isGuest === true);
-        this.#draw(recipient, state, LOOKS[state] ?? '', error ? describe(error) : recipient.note);
+        this.#draw(recipient, TAGS[state], LOOKS[state] ?? '', error ? describe(error) : recipient.note);
         if (error) this.#list.prepend(this.#rows.get(recipient) ?? '');
       },
     };
@@ -145,15 +152,17 @@ export class Mailing {
     this.#stop.hidden = false;
     const whyStopped = await run.run((activity) => {
       if (!dialog?.open) run.stop();
-      setText(this.#summary, `${count('sent')} of ${jobs.length} sent. ${activity} Keep this dialog open.`);
+      const progress = tn('{count} of {total} sent.|invites', '{count} of {total} sent.|invites', count('sent'), { count: count('sent'), total: jobs.length });
+      setText(this.#summary, `${progress} ${activity} ${t('Keep this dialog open.')}`);
     }).catch(describe);
     this.#run = null;
     if (document.activeElement === this.#stop) this.#list.focus();
     this.#stop.hidden = true;
-    const others = counted(count('failed'), 'failed') + counted(count('unconfirmed', 'sending'), 'unconfirmed')
-      + counted(this.#rows.size - jobs.length + count('has an account'), 'left out');
-    const rest = count('waiting') > 0 ? ` ${whyStopped} Send again for the other ${count('waiting')}.` : '';
-    setText(this.#summary, `${count('sent')} sent${others}.${rest}`);
+    const [sent, waiting] = [count('sent'), count('waiting')];
+    const leftOut = this.#rows.size - jobs.length + count('has an account'); // not translated: a State
+    const others = { failed: count('failed'), unconfirmed: count('unconfirmed', 'sending'), leftOut };
+    const rest = waiting > 0 ? ` ${whyStopped} ${tn('Send again for the other {count}.', 'Send again for the other {count}.', waiting, { count: waiting })}` : '';
+    setText(this.#summary, summaryOf(tn('{count} sent|invites', '{count} sent|invites', sent, { count: sent }), others) + rest);
     this.#list.scrollTop = 0;
     return count('waiting', 'sending') === 0;
   }

@@ -7,7 +7,7 @@ import { isEqual } from '../store/effects.js';
 /** @typedef {Schedule & {isMailOff: boolean}} Settings */
 
 const DAY_MINUTES = 1440;
-const WEEKDAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'];
+const WEEKDAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun']; // not translated: compared with the names in en-US
 const ASK_MS = 3000;
 
 /** @param {number} weekday */

@@ -6,11 +6,13 @@ import { section } from '../lib/tabbed_dialog.js';
 import { promptly, queuedNote, whenConnected } from '../lib/connection.js';
 import { actions } from '../store/actions.js';
 import { session } from '../store/state.js';
+import { locale, t } from '../languages/translate.js';
 
 /** @typedef {import('./hours.js').Hours} Hours */
 /** @typedef {{client: import('../raftogram.js').Client, user: import('../raftogram.js').User, hasMail: boolean}} Options */
 
-const DAYS = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday'];
+const dayFormat = new Intl.DateTimeFormat(locale, { weekday: 'long', timeZone: 'UTC' });
+const DAYS = Array.from({ length: 7 }, (_, i) => dayFormat.format(Date.UTC(2024, 0, i + 1))); // 2024 began on a Monday
 const USUAL = { fromMinute: 8 * 60, toMinute: 18 * 60 };
 
 /**
@@ -39,7 +41,7 @@ const timeInput = (label, minute) =>
 function dayRow({ weekday, fromMinute, toMinute }, isOn) {
   const day = DAYS[weekday - 1];
   const { box, element: label } = checkbox(null, day, isOn);
-  const [from, to] = [timeInput(`${day}, from`, fromMinute), timeInput(`${day}, until`, toMinute)];
+  const [from, to] = [timeInput(t('{weekday}, from', { weekday: day }), fromMinute), timeInput(t('{weekday}, until', { weekday: day }), toMinute)];
   const follow = () => { for (const control of [from, to]) control.disabled = !box.checked; };
   box.addEventListener('change', follow);
   follow();
@@ -56,7 +58,7 @@ function zoneChoice(saved) {
   /** @type {HTMLSelectElement} */
   const control = make('select', { id: 'hours-zone' }, ...names.map((name) => make('option', { value: name }, name.replaceAll('_', ' '))));
   control.value = saved || own;
-  const useOwn = button(`Use this device’s time zone, ${own.replaceAll('_', ' ')}`, () => {
+  const useOwn = button(t('Use this device’s time zone, {zone}', { zone: own.replaceAll('_', ' ') }), () => {
     control.value = own;
     useOwn.hidden = true;
     control.focus();
@@ -64,7 +66,7 @@ function zoneChoice(saved) {
   const follow = () => { useOwn.hidden = control.value === own; };
   control.addEventListener('change', follow);
   follow();
-  return { control, element: make('div', {}, field('Time zone', control, 'Others see your local time on your card.'), useOwn) };
+  return { control, element: make('div', {}, field(t('Time zone'), control, t('Others see your local time on your card.')), useOwn) };
 }
 
 /**
@@ -72,8 +74,8 @@ function zoneChoice(saved) {
  * @param {{isMailOff: boolean, timeZone: string, hours: Hours[]}} settings
  */
 function settingsForm({ user, hasMail }, { isMailOff, timeZone, hours }) {
-  const wantsMail = checkbox('notify-mail', 'Mail me mentions and direct messages that I have missed', !isMailOff);
-  const hasHours = checkbox('hours-on', 'Notify me only during these hours', hours.length > 0);
+  const wantsMail = checkbox('notify-mail', t('Mail me mentions and direct messages that I have missed'), !isMailOff);
+  const hasHours = checkbox('hours-on', t('Notify me only during these hours'), hours.length > 0);
   const spans = joinAtMidnight(hours);
   // A program may have given a day several spans, and each has a row.
   const rows = DAYS.flatMap((_, i) => {
@@ -82,7 +84,7 @@ function settingsForm({ user, hasMail }, { isMailOff, timeZone, hours }) {
   });
   const zone = zoneChoice(timeZone);
   /** @type {HTMLFieldSetElement} */
-  const days = make('fieldset', { id: 'hours-days', 'aria-label': 'Hours' }, ...rows.map(({ element }) => element));
+  const days = make('fieldset', { id: 'hours-days', 'aria-label': t('Hours|of notifications') }, ...rows.map(({ element }) => element));
   const follow = () => {
     days.hidden = !hasHours.box.checked;
     days.disabled = days.hidden; // a hidden field must not fail the form's validation
@@ -95,15 +97,16 @@ function settingsForm({ user, hasMail }, { isMailOff, timeZone, hours }) {
   let before = chosen();
   const action = async () => {
     const after = chosen();
-    if (hasHours.box.checked && after.hours.length === 0) throw new Error('Choose a day. For no notifications at all, set “Do not disturb” in your profile.');
+    if (hasHours.box.checked && after.hours.length === 0) throw new Error(t('Choose a day. For no notifications at all, set “Do not disturb” in your profile.'));
     const isStored = await actions.append('notifications', { before, after });
     before = after;
-    return isStored ? 'Saved.' : queuedNote();
+    return isStored ? t('Saved.') : queuedNote();
   };
-  return form({ id: 'notifications-form', submit: 'Save', action },
-    hasMail ? section('Mail', user.isEmailConfirmed ? `Sent to ${user.email} when messages stay unread.` : 'Confirm your address under “Login”. Until then, you get no such mail.', wantsMail.element) : null,
-    section('Hours', `Outside them, none of your devices shows a notification or makes a sound${hasMail ? ', and mail waits' : ''}. Hours may run past midnight.`,
-      hasHours.element, days, zone.element));
+  const note = hasMail ? t('Outside them, none of your devices shows a notification or makes a sound, and mail waits. Hours may run past midnight.')
+    : t('Outside them, none of your devices shows a notification or makes a sound. Hours may run past midnight.');
+  return form({ id: 'notifications-form', submit: t('Save'), action },
+    hasMail ? section(t('Mail|noun'), user.isEmailConfirmed ? t('Sent to {email} when messages stay unread.', { email: user.email }) : t('Confirm your address under “Login”. Until then, you get no such mail.'), wantsMail.element) : null,
+    section(t('Hours|of notifications'), note, hasHours.element, days, zone.element));
 }
 
 /**
@@ -111,10 +114,10 @@ function settingsForm({ user, hasMail }, { isMailOff, timeZone, hours }) {
  * @param {(content: Node[]) => void} show
  */
 export function notificationsTab(options, show) {
-  const status = make('p', { class: 'part-note' }, 'Loading…');
+  const status = make('p', { class: 'part-note' }, t('Loading…'));
   const load = () => loadSettings(options.client, CALL_OPTIONS);
   promptly(load).then(() => session.notifications ?? whenConnected(status, load)).then(
     (settings) => show([settingsForm(options, actions.all('notifications').reduce((now, { args }) => withChange(now, args), settings))]),
-    (error) => show([make('p', { class: 'part-news', role: 'alert' }, `Your settings could not be loaded. ${describe(error)}`)]));
+    (error) => show([make('p', { class: 'part-news', role: 'alert' }, `${t('Your settings could not be loaded.')} ${describe(error)}`)]));
   return [status];
 }

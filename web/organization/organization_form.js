@@ -6,6 +6,7 @@ import { SIDE_PIXELS, loadImage } from '../people/square.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { whenConnected } from '../lib/connection.js';
 import { held } from '../lib/held_calls.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 
@@ -22,7 +23,7 @@ async function logoOf(file) {
   const url = URL.createObjectURL(file);
   try {
     const image = await loadImage(url);
-    if (!image) throw new Error('This browser cannot read that file as an image. Choose a JPEG, PNG or WebP.');
+    if (!image) throw new Error(t('This browser cannot read that file as an image. Choose a JPEG, PNG or WebP.'));
     const canvas = make('canvas', { width: SIDE_PIXELS, height: SIDE_PIXELS });
     const scale = SIDE_PIXELS / Math.max(image.naturalWidth, image.naturalHeight);
     const [width, height] = [image.naturalWidth * scale, image.naturalHeight * scale];
@@ -33,7 +34,7 @@ async function logoOf(file) {
       const [, logo] = canvas.toDataURL(type, quality).split(',');
       if (atob(logo).length <= BYTES_MAX) return logo;
     }
-    throw new Error('This image has too much detail. Choose another one.');
+    throw new Error(t('This image has too much detail. Choose another one.'));
   } finally {
     URL.revokeObjectURL(url);
   }
@@ -66,40 +67,40 @@ function logoSection(client, hasLogo) {
     setText(result, '');
     try {
       remove.hidden = !(await save(client, { logo: file ? await logoOf(file) : '' })).logoUrl;
-      setText(result, file ? 'Saved.' : 'Removed.');
+      setText(result, file ? t('Saved.') : t('Removed.'));
     } catch (error) {
       setText(problem, describe(error));
       problem.hidden = false;
     }
     choose.focus();
   };
-  const choose = button('Choose a logo', () => chooser.click());
-  const remove = button('Remove logo', () => change(), 'text-button');
+  const choose = button(t('Choose a logo'), () => chooser.click());
+  const remove = button(t('Remove logo'), () => change(), 'text-button');
   remove.hidden = !hasLogo;
   chooser.addEventListener('change', () => {
     const [file] = chooser.files;
     chooser.value = ''; // the same file can be chosen again
     if (file) change(file);
   });
-  return section('Logo', 'A square image works best.',
+  return section(t('Logo'), t('A square image works best.'),
     make('div', { class: 'picture-row logo-row' }, organization.logoElement(64), chooser, choose, remove, result), problem);
 }
 
 /** @param {{client: Client}} admin */
 export function organizationTab({ client }) {
-  const status = make('p', { class: 'part-note', role: 'status' }, 'Loading…');
+  const status = make('p', { class: 'part-note', role: 'status' }, t('Loading…'));
   const element = make('div', {}, status);
   whenConnected(status, () => client.call('GetOrganization', {}, CALL_OPTIONS)).then((current) => {
     organization.learn(current);
     const name = input('organization-name', { autocomplete: 'organization', dir: 'auto', value: current.name });
     const action = async () => {
       await save(client, { name: name.value.trim() });
-      return 'Saved.';
+      return t('Saved.');
     };
     element.replaceChildren(
-      section('Your organization', 'Its name and logo show in the sidebar and on the login screen. Anybody who can reach this server sees them, also without a login.',
-        form({ id: 'organization-form', submit: 'Save name', action }, field('Name', name))),
+      section(t('Your organization'), t('Its name and logo show in the sidebar and on the login screen. Anybody who can reach this server sees them, also without a login.'),
+        form({ id: 'organization-form', submit: t('Save name'), action }, field(t('Name'), name))),
       logoSection(client, current.logoUrl !== ''));
-  }, (error) => setText(status, `The name and logo could not be loaded. ${describe(error)}`));
+  }, (error) => setText(status, `${t('The name and logo could not be loaded.')} ${describe(error)}`));
   return [element];
 }

@@ -1,11 +1,12 @@
 // The field for a code of the second factor, in any form that takes a password. It appears once it is known to be needed.
 import { make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, field, input } from '../lib/forms.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Methods} Methods */
 
 /** @param {string} id */
-export const codeInput = (id) => input(id, { name: 'code', autocomplete: 'one-time-code', inputmode: 'numeric', autocapitalize: 'none', required: '' });
+export const codeInput = (id) => input(id, { name: 'code', autocomplete: 'one-time-code', inputmode: 'numeric', autocapitalize: 'none', required: '', dir: 'ltr' });
 
 /**
  * A wrong password and a wrong code have the same reason. Only the node's message tells them apart.
@@ -38,10 +39,10 @@ export class CodeStep {
       this.#show(!isRecovery);
       this.#control.focus();
     }, 'text-button');
-    setText(other, isRecovery ? 'Use the app instead' : 'Use a recovery code');
+    setText(other, isRecovery ? t('Use the app instead') : t('Use a recovery code'));
     this.#control.inputMode = isRecovery ? 'text' : 'numeric';
     this.element.replaceChildren(
-      isRecovery ? field('Recovery code', this.#control, 'each works once; if you have none, ask an admin') : field('Code', this.#control, 'from your authenticator app'), other);
+      isRecovery ? field(t('Recovery code'), this.#control, t('each works once; if you have none, ask an admin')) : field(t('Code|second factor'), this.#control, t('from your authenticator app')), other);
   }
 
   /**
@@ -63,7 +64,7 @@ export class CodeStep {
       if (isAsked) this.#show();
       this.#control.focus();
       if (isAsked) return null;
-      if (hasCode && method === 'Login' && error.outcomeUnknown) throw new Error('No response came, and that code may be used up. Try again with the next one.');
+      if (hasCode && method === 'Login' && error.outcomeUnknown) throw new Error(t('No response came, and that code may be used up. Try again with the next one.'));
       throw withCause(error, wrong);
     } finally {
       this.#control.value = '';
