@@ -5,6 +5,7 @@ import { begunCommand, wordsOf } from './mention_choices.js';
 import { held } from '../lib/held_calls.js';
 import { isProvisional } from '../people/new_directs.js';
 import { promptly } from '../lib/connection.js';
+import { t } from '../languages/translate.js';
 
 /**
  * The box in which a text was entered.
@@ -72,7 +73,7 @@ export class CommandRunner {
    */
   refusalOfEdit(text, original) {
     const command = commandIn(text)?.command;
-    return command?.run && command !== commandIn(original)?.command ? `/${command.name} does not work while you edit a message. Nothing was changed.` : '';
+    return command?.run && command !== commandIn(original)?.command ? t('{command} does not work while you edit a message. Nothing was changed.', { command: `/${command.name}` }) : '';
   }
 
   /**
@@ -95,17 +96,17 @@ export class CommandRunner {
     }
     const found = commandIn(text);
     if (failure) {
-      box.ask(`The commands could not be loaded: ${failure}. Nothing was sent.`, ['Send as a message', () => box.post(text)]);
+      box.ask(t('The commands could not be loaded: {reason}. Nothing was sent.', { reason: failure }), [t('Send as a message'), () => box.post(text)]);
     } else if (!found) {
       box.post(text);
     } else if (!found.command) {
-      box.ask(`${found.typed} is not a command, so nothing was sent.`, ['Send as a message', () => box.post(text)]);
+      box.ask(t('{command} is not a command, so nothing was sent.', { command: found.typed }), [t('Send as a message'), () => box.post(text)]);
     } else {
       this.#running.add(text);
       try {
         await this.#run(found.command, (found.command.botId ? commandIn(box.written) ?? found : found).rest, box);
       } catch (/** @type {any} */ error) {
-        box.tell(`/${found.command.name} did not work: ${explain(error)}. Nothing was posted.`);
+        box.tell(t('{command} did not work: {reason}. Nothing was posted.', { command: `/${found.command.name}`, reason: explain(error) }));
       }
       this.#running.delete(text);
     }
@@ -119,14 +120,14 @@ export class CommandRunner {
   async #run(command, rest, box) {
     const problem = obstacleOf(command, { ...box, isLoggedIn: this.#parts.login.subject !== '' }) || misuseOf(command, rest);
     if (problem) throw new Error(problem);
-    if (box.isLater && command.run) throw new Error('a command cannot be scheduled');
+    if (box.isLater && command.run) throw new Error(t('a command cannot be scheduled'));
     const { channelId } = box;
     if (command.botId && isProvisional(channelId)) await held('RunCommand', () => this.#start(channelId));
     if (command.write) {
       box.post(command.write(rest));
       return;
     }
-    box.ask(`Running /${command.name}…`);
+    box.ask(t('Running {command}…', { command: `/${command.name}` }));
     const outcome = await command.run?.(rest, { ...this.#parts, channelId: box.channelId, thread: box.thread, isStillOpen: box.isStillOpen });
     if (outcome !== false) box.clear();
     if (box.isStillOpen()) box.tell(outcome || '');

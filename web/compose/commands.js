@@ -10,6 +10,7 @@ import { actions } from '../store/actions.js';
 import { openDirect } from '../people/new_directs.js';
 import { QUEUED } from '../lib/connection.js';
 import { EXPECTED_MS, MEMBERS_WARNING } from '../lib/held_calls.js';
+import { language, t, tn } from '../languages/translate.js';
 
 /**
  * @typedef {object} Parts
@@ -49,12 +50,12 @@ const RECIPIENTS_MAX = 8; // as in OpenDirect
 const QUOTED_MAX = 200; // characters
 
 /** @param {string[]} userIds */
-const listOf = (userIds) => new Intl.ListFormat('en').format(userIds.map(nameText));
+const listOf = (userIds) => new Intl.ListFormat(language).format(userIds.map(nameText));
 
 /** @param {import('./typed_mentions.js').Mention} mention */
 function userIdOf({ typed, userId, candidates = [] }) {
   if (userId) return userId;
-  throw new Error(candidates.length > 0 ? `it is not clear who ${typed} is. Type @ and choose from the list` : `no account is called ${typed}`);
+  throw new Error(candidates.length > 0 ? t('it is not clear who {name} is. Type @ and choose from the list', { name: typed }) : t('no account is called {name}', { name: typed }));
 }
 
 /**
@@ -71,24 +72,26 @@ async function recipientsIn(written) {
     // "@Bob Smith" is not for bob, who is Bob Baker.
     const isOtherName = !mention.isName && mention.typed.slice(1) !== mention.userId && /^ \p{Lu}/u.test(rest);
     userIds.add(userIdOf(isOtherName && mention.userId ? { ...mention, userId: undefined, candidates: [mention.userId] } : mention));
-    if (userIds.size > RECIPIENTS_MAX) throw new Error(`a direct message can go to ${RECIPIENTS_MAX} people at most. Create a private channel instead`);
+    if (userIds.size > RECIPIENTS_MAX) {
+      throw new Error(tn('a direct message can go to {count} person at most. Create a private channel instead', 'a direct message can go to {count} people at most. Create a private channel instead', RECIPIENTS_MAX));
+    }
   }
   return { userIds: [...userIds], text: rest.replace(/^[,:]?\s*/, '') };
 }
 
 /** @type {NonNullable<Command['run']>} */
 async function sendDirect(rest, { client, channels, send, goTo, isStillOpen }) {
-  if (!/^[@＠]\S/.test(rest)) throw new Error('name the person first, as in /dm @ann Hello');
+  if (!/^[@＠]\S/.test(rest)) throw new Error(t('name the person first, as in /dm @ann Hello'));
   const { userIds, text } = await recipientsIn(rest);
   // "/dm @ann @bob is late again" may be about Bob, and not for him.
   if (userIds.length > 1 && text && !await confirmed({
-    title: `Send to ${listOf(userIds)}?`,
+    title: t('Send to {names}?', { names: listOf(userIds) }),
     quote: cut(text, { charactersMax: QUOTED_MAX }),
-    text: `They will all read it, in one conversation. To write only to ${nameText(userIds[0])}, put a colon after that name.`,
-    action: 'Send to all',
+    text: t('They will all read it, in one conversation. To write only to {name}, put a colon after that name.', { name: nameText(userIds[0]) }),
+    action: t('Send to all'),
   })) return false;
   const channelId = await openDirect({ client, channels }, userIds);
-  if (text && !send({ channelId, text })) throw new Error('too many messages are waiting to be sent');
+  if (text && !send({ channelId, text })) throw new Error(t('too many messages are waiting to be sent'));
   if (isStillOpen()) goTo(channelId);
   return '';
 }
@@ -98,15 +101,15 @@ async function invite(rest, { channels, details, channelId }) {
   const typedAtMs = Date.now(); // the look-up may wait for a connection
   const mentions = await typedMentions(rest, new CommandLookUps());
   const others = mentions.reduceRight((left, { at, typed }) => left.slice(0, at) + left.slice(at + typed.length), rest);
-  if (!/^([\s,]|and)*$/.test(others) || mentions.length === 0) throw new Error('name only people, as in /invite @ann @bob');
+  if (!/^([\s,]|and)*$/.test(others) || mentions.length === 0) throw new Error(t('name only people, as in /invite @ann @bob'));
   const userIds = [...new Set(mentions.map(userIdOf))];
   const names = listOf(userIds);
   const exposes = channels.isPrivate(channelId) && !channels.get(channelId)?.isDirect;
-  const text = [exposes && 'They will be able to read this private channel.', Date.now() - typedAtMs >= EXPECTED_MS && MEMBERS_WARNING].filter(Boolean).join(' ');
-  const isAgreed = () => !text || confirmed({ title: `Add ${names}?`, text, action: 'Add' });
+  const text = [exposes && t('They will be able to read this private channel.'), Date.now() - typedAtMs >= EXPECTED_MS && MEMBERS_WARNING].filter(Boolean).join(' ');
+  const isAgreed = () => !text || confirmed({ title: t('Add {names}?', { names }), text, action: t('Add') });
   const outcome = await details.invite(channelId, userIds, isAgreed);
   if (outcome !== 'stored') return outcome && QUEUED;
-  return `${names} ${userIds.length > 1 ? 'are members' : 'is a member'} of this channel.`; // some may have been before
+  return userIds.length > 1 ? t('{names} are members of this channel.', { names }) : t('{name} is a member of this channel.', { name: names }); // some may have been before
 }
 
 /** @type {NonNullable<Command['run']>} */
@@ -116,34 +119,34 @@ async function setStatus(rest, { login, onProfileChange }) {
   const quiet = before?.isQuiet ? { isQuiet: true, untilUnixMs: before.untilUnixMs } : {};
   await actions.submit('status', login.subject, { text, ...quiet });
   onProfileChange();
-  return text ? 'Your status is set. “/status clear” removes it.' : 'Your status is removed.';
+  return text ? t('Your status is set. “/status clear” removes it.') : t('Your status is removed.');
 }
 
 /** @type {Command[]} */
 export const COMMANDS = [
-  { name: 'dm', takes: '@person message', about: 'Send a direct message', needsLogin: true, run: sendDirect },
-  { name: 'msg', takes: '@person message', about: 'The same as /dm', needsLogin: true, run: sendDirect },
+  { name: 'dm', takes: t('@person message'), about: t('Send a direct message'), needsLogin: true, run: sendDirect },
+  { name: 'msg', takes: t('@person message'), about: t('The same as /dm'), needsLogin: true, run: sendDirect },
   {
     name: 'me',
-    takes: 'action',
-    about: 'Say what you are doing',
+    takes: t('action|what follows a command'),
+    about: t('Say what you are doing'),
     write(rest) {
-      if (rest.includes('\n')) throw new Error('an action has only one line');
+      if (rest.includes('\n')) throw new Error(t('an action has only one line'));
       return `/me ${rest}`;
     },
   },
   {
     name: 'topic',
-    takes: 'text',
-    about: 'Set the topic of this conversation',
+    takes: t('text|what follows a command'),
+    about: t('Set the topic of this conversation'),
     isOfChannel: true,
-    run: (rest, { details, channelId }) => details.setTopic(channelId, rest).then((isStored) => (isStored ? 'The topic is set.' : QUEUED)),
+    run: (rest, { details, channelId }) => details.setTopic(channelId, rest).then((isStored) => (isStored ? t('The topic is set.') : QUEUED)),
   },
-  { name: 'invite', takes: '@person', about: 'Add people to this channel', needsLogin: true, isOfChannel: true, isNotForGuests: true, run: invite },
+  { name: 'invite', takes: t('@person'), about: t('Add people to this channel'), needsLogin: true, isOfChannel: true, isNotForGuests: true, run: invite },
   {
     name: 'leave',
     takes: '',
-    about: 'Leave this conversation',
+    about: t('Leave this conversation'),
     needsLogin: true,
     isOfChannel: true,
     run: async (_, { details, channelId }) => await details.leave(channelId) && '',
@@ -151,33 +154,33 @@ export const COMMANDS = [
   {
     name: 'mute',
     takes: '',
-    about: 'Mute or unmute this conversation',
+    about: t('Mute or unmute this conversation'),
     isOfChannel: true,
-    run: async (_, { details, channelId }) => (details.toggleMute(channelId) ? 'Muted. Type /mute again to unmute.' : 'No longer muted.'),
+    run: async (_, { details, channelId }) => (details.toggleMute(channelId) ? t('Muted. Type /mute again to unmute.') : t('No longer muted.')),
   },
-  { name: 'status', takes: 'text', about: 'Set your status, or “clear” it', needsLogin: true, run: setStatus },
+  { name: 'status', takes: t('text|what follows a command'), about: t('Set your status, or “clear” it|“clear” is typed, and stays English'), needsLogin: true, run: setStatus },
   {
     name: 'search',
-    takes: 'words',
-    about: 'Search messages',
+    takes: t('words|what follows a command'),
+    about: t('Search messages'),
     mayBeBare: true,
     async run(rest, { search }) {
       if (rest) await search.open(rest);
       else search.ask();
-      if (rest && !search.panel) throw new Error('search could not be loaded');
+      if (rest && !search.panel) throw new Error(t('search could not be loaded'));
       return '';
     },
   },
   {
     name: 'remind',
-    takes: 'me in 20 minutes to …',
-    about: 'Set a reminder',
+    takes: 'me in 20 minutes to …', // not translated: typed syntax
+    about: t('Set a reminder'),
     mayBeBare: true,
     needsLogin: true,
     yieldsToApp: true,
     run: (rest, { withScheduler }) => withScheduler((scheduler) => scheduler.remind(rest)),
   },
-  { name: 'shrug', takes: 'message', about: 'Add ¯\\_(ツ)_/¯', mayBeBare: true, write: (rest) => `${rest} ¯\\_(ツ)_/¯`.trimStart() },
+  { name: 'shrug', takes: t('message|what follows a command'), about: t('Add {emoticon}', { emoticon: '¯\\_(ツ)_/¯' }), mayBeBare: true, write: (rest) => `${rest} ¯\\_(ツ)_/¯`.trimStart() },
 ];
 
 /** @type {Map<string, Command>} by name, as far as they are loaded */
@@ -221,10 +224,10 @@ export function commandIn(text) {
  * @param {{isLoggedIn: boolean, isInThread: boolean, hasFiles: boolean}} place
  */
 export function obstacleOf({ needsLogin, isNotForGuests, isOfChannel, run }, { isLoggedIn, isInThread, hasFiles }) {
-  if (needsLogin && !isLoggedIn) return 'it needs a login, and this chat has none';
-  if (isNotForGuests && isGuest()) return 'guests cannot use it';
-  if (isOfChannel && isInThread) return 'it is about the whole conversation, so close the thread first';
-  return run && hasFiles ? 'it cannot take files. Remove them first' : '';
+  if (needsLogin && !isLoggedIn) return t('it needs a login, and this chat has none');
+  if (isNotForGuests && isGuest()) return t('guests cannot use it');
+  if (isOfChannel && isInThread) return t('it is about the whole conversation, so close the thread first');
+  return run && hasFiles ? t('it cannot take files. Remove them first') : '';
 }
 
 /**
@@ -234,6 +237,6 @@ export function obstacleOf({ needsLogin, isNotForGuests, isOfChannel, run }, { i
  */
 export function misuseOf({ name, takes, botId, mayBeBare }, rest) {
   if (botId) return '';
-  if (!takes) return rest ? 'nothing may follow it' : '';
-  return rest || mayBeBare ? '' : `type it as “/${name} ${takes}”`;
+  if (!takes) return rest ? t('nothing may follow it') : '';
+  return rest || mayBeBare ? '' : t('type it as “{usage}”', { usage: `/${name} ${takes}` });
 }

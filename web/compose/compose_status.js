@@ -5,6 +5,7 @@ import { excerptOf, quoteWords } from '../messages/message_view.js';
 import { nameText } from '../people/names.js';
 import { authorOf, threads } from '../lib/story.js';
 import { QUEUED, queuedNote } from '../lib/connection.js';
+import { t, tParts } from '../languages/translate.js';
 
 /** @typedef {import('./drafts.js').Edit} Edit */
 /** @typedef {[label: string, action: () => void]} Action */
@@ -32,6 +33,7 @@ export class ComposeStatus {
   #notice = make('div', { class: 'compose-notice', id: 'composer-notice', role: 'status' });
   /** @type {HTMLElement[]} */
   elements = [this.#notice, this.#paused, part('about')];
+  #afterName = make('span'); // for languages whose sentence goes on
   #pausedKey = '';
   #isQuestion = false; // the notice lasts only while the draft stays as it is
   #timeline;
@@ -53,25 +55,31 @@ export class ComposeStatus {
   /** @param {import('./drafts.js').Drafts | null} drafts */
   render(drafts) {
     const { edit, replyTo, pausedEdits = [] } = drafts ?? {};
-    let [what, who, text] = ['', '', ''];
+    const name = part('about-who');
+    let [what, who, text] = [/** @type {(string | Node)[]} */ ([]), '', ''];
     if (edit) {
       const { authorId, isGone } = stateOf(this.#timeline.quoteOf(edit.sequence));
       who = authorId && authorId !== this.#person.name ? nameText(authorId) : '';
-      what = who ? 'Editing the message of ' : 'Editing your message';
-      text = isGone ? 'It has been deleted.' : '';
+      what = who ? tParts('Editing the message of {name}', { name }) : [t('Editing your message'), name];
+      text = isGone ? t('It has been deleted.') : '';
     } else if (replyTo) {
       const { authorId, excerpt } = stateOf(this.#timeline.quoteOf(replyTo.sequence));
-      [what, who, text] = [threads.areApart() ? 'Quoting ' : 'Replying to ', nameText(replyTo.authorId || authorId), excerpt];
+      what = threads.areApart() ? tParts('Quoting {name}', { name }) : tParts('Replying to {name}', { name });
+      [who, text] = [nameText(replyTo.authorId || authorId), excerpt];
     }
-    part('about').hidden = what === '';
-    setText(part('about-what'), what);
-    setText(part('about-who'), who);
+    part('about').hidden = what.length === 0;
+    const at = what.indexOf(name);
+    setText(part('about-what'), what.slice(0, at).join(''));
+    setText(name, who);
+    setText(this.#afterName, what.slice(at + 1).join(''));
+    if (what[at + 1]) name.after(this.#afterName);
+    else this.#afterName.remove();
     setExcerpt(part('about-text'), text);
     const key = pausedEdits.map((paused) => `${paused.sequence} ${paused.text}`).join('\n');
     if (key === this.#pausedKey) return; // a button keeps the focus
     this.#pausedKey = key;
     this.#paused.replaceChildren(...pausedEdits.map((paused) => make('div', { class: 'about is-paused' },
-      make('span', {}, 'Unfinished edit'), make('bdi', { class: 'about-text' }, excerptOf(paused.text)), ...this.#actionsOf(paused).map(buttonOf))));
+      make('span', {}, t('Unfinished edit')), make('bdi', { class: 'about-text' }, excerptOf(paused.text)), ...this.#actionsOf(paused).map(buttonOf))));
   }
 
   /**

@@ -4,6 +4,7 @@ import { icon, make } from '../lib/dom.js';
 import { pickEmoji } from '../markup/emoji_picker.js';
 import { code, link, prefix, wrap } from './formatting.js';
 import { replaceIn } from '../lib/replacement.js';
+import { isRightToLeft, t } from '../languages/translate.js';
 
 /** @typedef {import('./formatting.js').Field} Field */
 
@@ -11,13 +12,13 @@ const isApple = /Mac|iPhone|iPad/.test(navigator.platform);
 
 /** @type {[label: string, keys: string, path: string, format: (field: Field) => import('./formatting.js').Replacement][]} */
 const FORMATS = [
-  ['Bold', 'B', 'M6 4h5a3 3 0 0 1 0 6H6zM6 10h5.8a3 3 0 0 1 0 6H6z', (field) => wrap(field, '**')],
-  ['Italic', 'I', 'M8.5 4h7M4.5 16h7M12 4 8 16', (field) => wrap(field, '_')],
-  ['Strikethrough', 'Shift+X', 'M3.5 10h13M13.5 6c-1-3-7.5-2.7-7 .8M6 13.7c1 3.5 8 3.3 7.6-.9', (field) => wrap(field, '~~')],
-  ['Code', 'E', 'm7 6-4 4 4 4M13 6l4 4-4 4', code],
-  ['Link', 'Shift+L', 'M8 6.5H6a3.5 3.5 0 0 0 0 7h2M12 6.5h2a3.5 3.5 0 0 1 0 7h-2M7 10h6', link],
-  ['List', 'Shift+8', 'M8 5h9M8 10h9M8 15h9M3.5 5H4M3.5 10H4M3.5 15H4', (field) => prefix(field, '- ')],
-  ['Quote', 'Shift+9', 'M4 4v12M8 6h8M8 10h8M8 14h5', (field) => prefix(field, '> ')],
+  [t('Bold'), 'B', 'M6 4h5a3 3 0 0 1 0 6H6zM6 10h5.8a3 3 0 0 1 0 6H6z', (field) => wrap(field, '**')],
+  [t('Italic'), 'I', 'M8.5 4h7M4.5 16h7M12 4 8 16', (field) => wrap(field, '_')],
+  [t('Strikethrough'), 'Shift+X', 'M3.5 10h13M13.5 6c-1-3-7.5-2.7-7 .8M6 13.7c1 3.5 8 3.3 7.6-.9', (field) => wrap(field, '~~')],
+  [t('Code|text format'), 'E', 'm7 6-4 4 4 4M13 6l4 4-4 4', code],
+  [t('Link|text format'), 'Shift+L', 'M8 6.5H6a3.5 3.5 0 0 0 0 7h2M12 6.5h2a3.5 3.5 0 0 1 0 7h-2M7 10h6', link],
+  [t('List|text format'), 'Shift+8', 'M8 5h9M8 10h9M8 15h9M3.5 5H4M3.5 10H4M3.5 15H4', (field) => prefix(field, '- ')],
+  [t('Quote|text format'), 'Shift+9', 'M4 4v12M8 6h8M8 10h8M8 14h5', (field) => prefix(field, '> ')],
 ];
 
 /** @param {string} path */
@@ -40,7 +41,7 @@ function keysOf({ key, code: place, shiftKey }) {
 
 export class ComposeTools {
   /** @type {HTMLElement} */
-  element = make('div', { class: 'compose-tools', role: 'toolbar', 'aria-label': 'Writing tools' });
+  element = make('div', { class: 'compose-tools', role: 'toolbar', 'aria-label': t('Writing tools') });
   /** @type {Map<string, HTMLButtonElement>} */
   #shortcuts = new Map();
 
@@ -49,7 +50,7 @@ export class ComposeTools {
    * @param {HTMLButtonElement} attach
    */
   constructor(field, attach) {
-    const emoji = this.#button('Emoji', '.', icon('emoji'), async () => {
+    const emoji = this.#button(t('Emoji'), '.', icon('emoji'), async () => {
       const { selectionStart: start, selectionEnd: end, value } = field;
       const text = await pickEmoji(emoji);
       const gap = /\S/.test(value[start - 1] ?? '') ? ' ' : ''; // within a word, a short code is only text
@@ -58,7 +59,7 @@ export class ComposeTools {
     emoji.id = 'emoji-button';
     emoji.setAttribute('aria-haspopup', 'dialog');
     // A narrow box shows the formats on request.
-    const toggle = this.#button('Formatting', '', 'Aa', () => toggle.setAttribute('aria-expanded', String(this.element.classList.toggle('is-open'))));
+    const toggle = this.#button(t('Formatting'), '', t('Aa|icon of the formatting button'), () => toggle.setAttribute('aria-expanded', String(this.element.classList.toggle('is-open'))));
     toggle.id = 'format-button';
     toggle.setAttribute('aria-expanded', 'false');
     const formats = FORMATS.map(([label, keys, path, format]) => this.#button(label, keys, drawing(path), () => replaceIn(field, format(field))));
@@ -86,7 +87,7 @@ export class ComposeTools {
    */
   #button(label, keys, sign, action) {
     const button = make('button', {
-      type: 'button', class: 'icon-button', 'aria-label': label, title: keys ? `${label} (${isApple ? '⌘' : 'Ctrl'}+${keys})` : label,
+      type: 'button', class: 'icon-button', 'aria-label': label, title: keys ? `${label} (${isApple ? '⌘' : t('Ctrl|key')}+${keys.replace('Shift', t('Shift|key'))})` : label,
       'aria-keyshortcuts': keys ? `${isApple ? 'Meta' : 'Control'}+${keys}` : null,
     }, sign);
     button.addEventListener('click', action);
@@ -100,6 +101,6 @@ export class ComposeTools {
     if (!step || event.altKey) return;
     event.preventDefault();
     const buttons = [...this.element.querySelectorAll('button')].filter((button) => button.offsetParent && !button.disabled);
-    buttons.at((buttons.findIndex((button) => button === event.target) + step) % buttons.length)?.focus();
+    buttons.at((buttons.findIndex((button) => button === event.target) + (isRightToLeft ? -step : step)) % buttons.length)?.focus();
   }
 }

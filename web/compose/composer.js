@@ -18,6 +18,7 @@ import { toTyped } from '../markup/typed.js';
 import { isInFence } from '../writing/lines.js';
 import { outgoing } from '../writing/marks.js';
 import { assistWriting } from '../writing/writing.js';
+import { commaList, t, tn } from '../languages/translate.js';
 
 const BYTES_MAX = 65536; // until a node has reported its limit
 const isTouch = window.matchMedia('(pointer: coarse)');
@@ -59,7 +60,7 @@ export class Composer {
     this.#memory = memory;
     this.#onSend = onSend;
     this.#onDraft = onDraft;
-    const actionsOf = (edit) => [['Resume', () => this.edit(edit)], ['Discard', () => this.#discardEdit(edit)]];
+    const actionsOf = (edit) => [[t('Resume'), () => this.edit(edit)], [t('Discard'), () => this.#discardEdit(edit)]];
     this.#status = new ComposeStatus({ timeline, person, actionsOf });
     this.#files = files;
     this.#uploads = new UploadTray({ client, files, field: this.#field });
@@ -152,7 +153,7 @@ export class Composer {
   edit(message) {
     const hasBegun = this.#drafts.beginEdit({ stored: message.text, ...message, text: toTyped(message.text) });
     this.#render();
-    if (!hasBegun) this.#status.notify(`Finish or discard one of your ${EDITS_MAX} unfinished edits first.`);
+    if (!hasBegun) this.#status.notify(tn('Finish or discard your {count} unfinished edit first.', 'Finish or discard one of your {count} unfinished edits first.', EDITS_MAX));
     return hasBegun;
   }
 
@@ -206,12 +207,12 @@ export class Composer {
       if (sendUnixMs) this.#drafts.sendUnixMs = sendUnixMs;
     }
     for (const upload of this.#files.of({ uploads })) upload.update({ ...this.place, sendUnixMs, clusterId: this.#memory.clusterId });
-    this.#status.notify(files.length > 0 ? `Attach again: ${files.map(({ name }) => name).join(', ')}` : '');
+    this.#status.notify(files.length > 0 ? t('Attach again: {files}', { files: commaList(files.map(({ name }) => name)) }) : '');
   }
 
   // Offers to take back an entry that has just been discarded. `copies`: the promise of its files.
   offerRewrite(entry, copies) {
-    this.#status.notify(`The unsent ${entry.uploads ? 'message' : 'text'} was discarded.`, ['Undo', async () => {
+    this.#status.notify(entry.uploads ? t('The unsent message was discarded.') : t('The unsent text was discarded.'), [t('Undo'), async () => {
       this.rewrite(entry);
       this.#uploads.add({ ...this.place, sendUnixMs: entry.sendUnixMs }, await copies);
     }]);
@@ -240,7 +241,7 @@ export class Composer {
   allow({ isAllowed, label, reason = '', refusals = {}, audience = '' }) {
     const wasAllowed = this.isAllowed;
     this.#terms = { isAllowed, label, reason, refusals };
-    setText(this.#standIn, (isAllowed ? !refusals.channel && `Message ${label}` : reason) || 'Close the thread');
+    setText(this.#standIn, (isAllowed ? !refusals.channel && t('Message {conversation}|verb', { conversation: label }) : reason) || t('Close the thread'));
     setText(this.#audience, audience);
     this.#label();
     if (this.isAllowed !== wasAllowed) this.#changed();
@@ -276,7 +277,7 @@ export class Composer {
         const post = () => this.#post(place, draft, outgoing(text));
         if (askTime) this.#postLater({ ...place }, draft, outgoing(text), askTime);
         else if (!this.#isAt(place) || !this.#sendUnixMs) post();
-        else this.#status.ask('This message was meant for later.', ['Choose a time', () => byId('later-button').click()], ['Send now', post]);
+        else this.#status.ask(t('This message was meant for later.'), [t('Choose a time'), () => byId('later-button').click()], [t('Send now'), post]);
       },
       clear: () => this.#clear(place, draft),
       ask: (...notice) => this.#status.ask(...notice),
@@ -313,7 +314,7 @@ export class Composer {
     const sendUnixMs = await askTime(this.#sendUnixMs).finally(() => this.#entered.delete(place));
     if (!sendUnixMs) return;
     if (this.#isAt(place) && this.#drafts.text === draft) this.#post(place, draft, text, sendUnixMs);
-    else this.tell(place, 'Your message was not scheduled, because its text or conversation changed in the meantime.');
+    else this.tell(place, t('Your message was not scheduled, because its text or conversation changed in the meantime.'));
   }
 
   #post(place, draft, text, sendUnixMs) {
@@ -323,7 +324,7 @@ export class Composer {
     this.#field.focus();
     if (!this.#uploads.check()) return;
     if (!this.#onSend({ ...message, sendUnixMs, files: this.#files.at(place) })) {
-      this.tell(place, 'Your message was not sent: too many others are waiting.');
+      this.tell(place, t('Your message was not sent: too many others are waiting.'));
       return;
     }
     if (place.thread) this.#thread.onSent();
@@ -361,7 +362,7 @@ export class Composer {
     this.#drafts.dropEdit(sequence);
     this.#render();
     if (text === original) return;
-    this.#status.notify('The edit was discarded.', ['Undo', () => {
+    this.#status.notify(t('The edit was discarded.'), [t('Undo'), () => {
       if (!this.edit({ ...edit, text: original })) return;
       this.#drafts.text = text;
       this.#status.notify('');
@@ -405,7 +406,7 @@ export class Composer {
     if (isDisabled && this.#form.contains(document.activeElement)) byId(thread ? 'thread' : 'timeline')?.focus();
     setText(this.#refusal, refusal);
     this.#field.disabled = isDisabled;
-    this.#field.placeholder = !isAllowed ? reason : thread ? 'Reply in this thread' : `Message ${label}`;
+    this.#field.placeholder = !isAllowed ? reason : thread ? t('Reply in this thread') : t('Message {conversation}|verb', { conversation: label });
   }
 
   #changed() {
@@ -419,7 +420,7 @@ export class Composer {
     const isLong = bytes > bytesMax;
     this.#count.hidden = bytes < bytesMax * 0.8;
     this.#count.classList.toggle('is-over', isLong);
-    if (!this.#count.hidden) setText(this.#count, `${byteCount(bytes)} of ${byteCount(bytesMax)}`);
+    if (!this.#count.hidden) setText(this.#count, t('{size} of {total}', { size: byteCount(bytes), total: byteCount(bytesMax) }));
     const isEmpty = this.#field.value.trim() === '' && !(edit ? edit.hasFiles : this.#files.at(this.place).length > 0);
     this.#button.disabled = isLong || this.#isFull || !this.isAllowed || isEmpty;
     byId('later-button').disabled = this.#button.disabled;

@@ -1,4 +1,5 @@
 // What the formatting buttons do to the text of the message box. Each one also removes its own marks.
+import { t } from '../languages/translate.js';
 
 /** @typedef {{value: string, selectionStart: number, selectionEnd: number}} Field */
 /** @typedef {import('../lib/replacement.js').Replacement} Replacement */
@@ -56,7 +57,8 @@ export function code(field) {
  */
 export function link(field) {
   const { start, end, inner } = selectionOf(field);
-  if (inner === '' || /^https?:\/\/\S+$/i.test(inner)) return { start, end, text: `[text](${inner || 'https://'})`, from: 1, to: 5 };
+  const label = t('text|sample label of a link');
+  if (inner === '' || /^https?:\/\/\S+$/i.test(inner)) return { start, end, text: `[${label}](${inner || 'https://'})`, from: 1, to: 1 + label.length };
   const text = `[${inner}](https://)`;
   return { start, end, text, from: inner.length + 3, to: text.length - 1 };
 }

@@ -2,10 +2,11 @@
 import { foldCharacter } from '../lib/fold.js';
 import { directory } from '../people/directory.js';
 import { ALL, EVERYONE, begunReference } from '../references.js';
+import { t } from '../languages/translate.js';
 
 const GROUPS_MAX = 3; // among the choices
 
-export const EVERYONE_NOTES = { here: 'Notifies members who have the chat open', channel: 'Notifies all members of this channel' };
+export const EVERYONE_NOTES = { here: t('Notifies members who have the chat open'), channel: t('Notifies all members of this channel') };
 
 /**
  * As begunReference(), for the name of a command.

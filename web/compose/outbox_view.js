@@ -10,10 +10,12 @@ import { pending } from '../messages/pending_changes.js';
 import { copiesOf } from './unsent_files.js';
 import { UploadRow } from '../files/upload_row.js';
 import { timeText } from '../lib/times.js';
+import { t } from '../languages/translate.js';
 
 const PENDING_MS = 1000; // a change that is stored sooner is never shown as pending
 
-const OUTAGES = { lost: 'Waiting for a connection…', quorum: 'Waiting for the servers… Too few are running right now.' };
+const LABELS = { retry: t('Retry'), tryNow: t('Try now'), uploadAnyway: t('Upload anyway'), edit: t('Edit'), discard: t('Discard'), cancel: t('Cancel') };
+const OUTAGES = { lost: t('Waiting for a connection…'), quorum: t('Waiting for the servers… Too few are running right now.') };
 
 // Sending the same again cannot succeed after these, so the text goes back into the message box.
 const FINAL = ['FILE_NOT_FOUND', 'TARGET_NOT_FOUND'];
@@ -23,17 +25,17 @@ const hasText = ({ kind, text }) => text !== '' && kind !== 'REACTION';
 // A channel and its threads show the same list, because their messages wait for each other.
 function otherPlaceOf({ inThread, alsoInChannel, targetSequence }) {
   const open = messageBox.thread;
-  if (!open) return inThread && !alsoInChannel ? 'In a thread' : '';
+  if (!open) return inThread && !alsoInChannel ? t('In a thread') : '';
   if (Number(targetSequence) === open) return '';
-  return inThread ? 'In another thread' : 'Outside this thread';
+  return inThread ? t('In another thread') : t('Outside this thread');
 }
 
 function elementOf(entry, uploadRows) {
   const element = outboxElement(entry);
   const status = element.querySelector('.message-status');
-  if (entry.sendUnixMs) status.before(make('div', { class: 'edited is-apart' }, `It is not yet scheduled for ${timeText(entry.sendUnixMs)}.`));
+  if (entry.sendUnixMs) status.before(make('div', { class: 'edited is-apart' }, t('It is not yet scheduled for {time}.', { time: timeText(entry.sendUnixMs) })));
   if (entry.files) status.before(attachmentsElement(entry.files));
-  if (entry.uploads) status.before(make('ul', { class: 'uploads', 'aria-label': 'Files' }, ...uploadRows.map((row) => row.element)));
+  if (entry.uploads) status.before(make('ul', { class: 'uploads', 'aria-label': t('Files') }, ...uploadRows.map((row) => row.element)));
   return element;
 }
 
@@ -85,7 +87,7 @@ export class OutboxView {
     pending.changes = entries.map((entry) => {
       const { note, verbs } = this.#statusOf(entry);
       const isNew = verbs.length === 0 && Math.abs(Date.now() - entry.createdMs) < PENDING_MS;
-      return { ...entry, note: isNew ? '' : note, discard: () => this.#act('Discard', entry) };
+      return { ...entry, note: isNew ? '' : note, discard: () => this.#act('discard', entry) };
     });
     clearTimeout(this.#pendingTimer);
     if (pending.changes.some(({ note }) => !note)) this.#pendingTimer = setTimeout(() => this.render(), PENDING_MS / 4);
@@ -116,44 +118,44 @@ export class OutboxView {
     const status = [entry.state, note, ...verbs].join('\n');
     if (row.status !== status) {
       row.status = status;
-      showStatus(row.element, { state: entry.state, note, actions: verbs.map((verb) => [verb, () => this.#act(verb, entry)]) });
+      showStatus(row.element, { state: entry.state, note, actions: verbs.map((verb) => [LABELS[verb], () => this.#act(verb, entry)]) });
     }
     return row;
   }
 
   #statusOf(entry) {
     const { state, note, reason, isHeld, canRetry, problem } = entry;
-    if (state === 'sent') return { note: 'Sent', verbs: [] };
+    if (state === 'sent') return { note: t('Sent|message'), verbs: [] };
     if (state === 'failed' && entry.uploads) {
-      const retry = { LOCATION_KEPT: ['Upload anyway'], TARGET_NOT_FOUND: [], FILE_UNREADABLE: [] }[reason] ?? ['Retry'];
-      return { note: `${note}.`, verbs: [...retry, 'Edit', 'Discard'] };
+      const retry = { LOCATION_KEPT: ['uploadAnyway'], TARGET_NOT_FOUND: [], FILE_UNREADABLE: [] }[reason] ?? ['retry'];
+      return { note: t('{sentence}.', { sentence: note }), verbs: [...retry, 'edit', 'discard'] };
     }
     if (state === 'failed') {
       const canEdit = hasText(entry) && (entry.sendUnixMs || UNSENDABLE.includes(reason));
-      return { note: `${note}.`, verbs: [canRetry && !FINAL.includes(reason) && 'Retry', canEdit && 'Edit', 'Discard'].filter(Boolean) };
+      return { note: t('{sentence}.', { sentence: note }), verbs: [canRetry && !FINAL.includes(reason) && 'retry', canEdit && 'edit', 'discard'].filter(Boolean) };
     }
     const outage = OUTAGES[this.#clusterState.shown];
-    const busy = entry.sendUnixMs ? 'Scheduling…' : 'Sending…';
+    const busy = entry.sendUnixMs ? t('Scheduling…') : t('Sending…');
     let waiting = '';
-    if (isHeld) waiting = 'Waiting for the message before it';
+    if (isHeld) waiting = t('Waiting for the message before it');
     else if (outage) waiting = outage;
-    else if (problem) waiting = `Trying again: ${problem}…`;
+    else if (problem) waiting = t('Trying again: {reason}…', { reason: problem });
     if (entry.uploads) {
       const setback = !waiting && this.#outbox.files.of(entry).find((upload) => upload.problem)?.problem;
-      if (setback) return { note: `Trying again: ${explainFileError(setback)}…`, verbs: ['Try now', 'Cancel'] };
-      return { note: waiting || busy, verbs: ['Cancel'] };
+      if (setback) return { note: t('Trying again: {reason}…', { reason: explainFileError(setback) }), verbs: ['tryNow', 'cancel'] };
+      return { note: waiting || busy, verbs: ['cancel'] };
     }
-    return waiting ? { note: waiting, verbs: ['Discard'] } : { note: busy, verbs: [] };
+    return waiting ? { note: waiting, verbs: ['discard'] } : { note: busy, verbs: [] };
   }
 
   #act(verb, entry) {
     this.#composer.focus(); // the button disappears
-    if (['Retry', 'Try now', 'Upload anyway'].includes(verb)) {
+    if (['retry', 'tryNow', 'uploadAnyway'].includes(verb)) {
       this.#outbox.retry(entry.clientMessageId);
       return;
     }
-    if (verb === 'Edit') this.#composer.rewrite(entry);
+    if (verb === 'edit') this.#composer.rewrite(entry);
     else if (hasText(entry) || entry.uploads) this.#composer.offerRewrite(entry, copiesOf(this.#outbox.files.of(entry)));
-    this.#outbox.discard(entry.clientMessageId, { keepsFiles: verb === 'Edit' });
+    this.#outbox.discard(entry.clientMessageId, { keepsFiles: verb === 'edit' });
   }
 }

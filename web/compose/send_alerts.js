@@ -3,6 +3,7 @@
 import { make, part } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { threadHash } from '../messages/message_rows.js';
+import { t } from '../languages/translate.js';
 
 const SHOWN_MAX = 5; // the newest; the others' messages stay drafts or unsent in their channels
 
@@ -16,7 +17,7 @@ part('app').append(list);
 export function alertAbout({ channelId, thread }, text) {
   const href = thread ? threadHash(channelId, thread) : `#${encodeURIComponent(channelId)}`;
   if ([...list.children].some((other) => other.firstChild?.textContent === text && other.querySelector('a')?.getAttribute('href') === href)) return;
-  const show = make('a', { href }, 'Show');
+  const show = make('a', { href }, t('Show'));
   const alert = add(text, show);
   show.addEventListener('click', () => alert.remove());
   [...list.children].filter((other) => other.querySelector('a')).slice(0, -SHOWN_MAX).forEach((other) => other.remove());
@@ -36,7 +37,7 @@ export const alertWith = (text, label = '', action = undefined) => add(text, act
  * @returns {HTMLElement}
  */
 function add(text, control) {
-  const alert = make('p', {}, make('span', {}, text), control, button('Dismiss', () => alert.remove(), 'text-button'));
+  const alert = make('p', {}, make('span', {}, text), control, button(t('Dismiss'), () => alert.remove(), 'text-button'));
   list.append(alert);
   return alert;
 }

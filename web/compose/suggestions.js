@@ -14,6 +14,7 @@ import { Mentionable } from '../people/mentionable.js';
 import { avatar, nameElement } from '../people/names.js';
 import { ALL, EVERYONE, begunReference } from '../references.js';
 import { afterChange } from '../store/effects.js';
+import { t } from '../languages/translate.js';
 
 const SHOWN_MAX = 8;
 const TYPING_PAUSE_MS = 150;
@@ -134,7 +135,7 @@ export class Suggestions {
   #noteOn(name) {
     if (groups.get(name)) return groupSummary(groups.get(name));
     if (!EVERYONE.includes(name)) return '';
-    return this.#mayMentionEveryone() ? EVERYONE_NOTES[this.#channels.wantsJoined() ? name : 'channel'] : 'Restricted here: notifies nobody';
+    return this.#mayMentionEveryone() ? EVERYONE_NOTES[this.#channels.wantsJoined() ? name : 'channel'] : t('Restricted here: notifies nobody');
   }
 
   // Numbers are more often something else.

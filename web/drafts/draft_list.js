@@ -7,6 +7,7 @@ import { threadHash, threadInAddress } from '../messages/message_rows.js';
 import { watch } from '../store/effects.js';
 import { place, slices, tab } from '../store/state.js';
 import { DraftsPanel } from './drafts_panel.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('../compose/drafts.js').Entry & {channelId: string}} Text */
 /** @typedef {Text & {uploads: import('../files/upload.js').Upload[]}} Draft */
@@ -16,8 +17,8 @@ const REDRAW_MS = 150; // not at every keystroke
 export class DraftList {
   parts;
   #count = make('span', { class: 'drafts-count', id: 'drafts-count' });
-  button = make('button', { type: 'button', class: 'place-row', id: 'drafts-button', hidden: '' }, icon('edit'), 'Drafts', this.#count);
-  #hint = make('a', { class: 'draft-hint', id: 'draft-hint', hidden: '' }, icon('edit'), 'Continue your draft in a thread');
+  button = make('button', { type: 'button', class: 'place-row', id: 'drafts-button', hidden: '' }, icon('edit'), t('Drafts'), this.#count);
+  #hint = make('a', { class: 'draft-hint', id: 'draft-hint', hidden: '' }, icon('edit'), t('Continue your draft in a thread'));
   #tabs = new BroadcastChannel('raftogram.drafts');
   /** @type {DraftsPanel | undefined} */
   #panel;

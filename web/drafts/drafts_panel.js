@@ -16,6 +16,7 @@ import { isProvisional } from '../people/new_directs.js';
 import { isTransient } from '../store/actions.js';
 import { afterChange } from '../store/effects.js';
 import { tab } from '../store/state.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('./draft_list.js').Draft} Draft */
 /** @typedef {{note: string, isGone?: boolean}} Context what the cluster says of a draft's place */
@@ -41,10 +42,10 @@ export class DraftsPanel {
   /** @type {{draft: Draft, files: File[]}[]} */
   #discarded = [];
   #list = make('ul', { id: 'drafts-list' });
-  #empty = make('p', { class: 'panel-status' }, 'You have no drafts. What you write and do not send is kept here, in this browser.');
+  #empty = make('p', { class: 'panel-status' }, t('You have no drafts. What you write and do not send is kept here, in this browser.'));
   #status = make('span', { role: 'status' });
-  #undo = textButton('Undo', () => this.#restore());
-  #more = textButton('Show more', () => {
+  #undo = textButton(t('Undo'), () => this.#restore());
+  #more = textButton(t('Show more'), () => {
     this.#limit += STEP;
     this.draw();
     this.#panel.focus();
@@ -53,7 +54,7 @@ export class DraftsPanel {
   #panel = new Panel({
     name: 'drafts',
     kind: 'list',
-    title: ['Drafts'],
+    title: [t('Drafts')],
     content: [make('div', { class: 'panel-body', tabindex: '-1' }, this.#empty, this.#list, this.#more), make('p', { class: 'drafts-note' }, this.#status, this.#undo)],
     onDismiss: () => this.#close(),
   });
@@ -79,7 +80,7 @@ export class DraftsPanel {
     }
     this.#panel.open();
     this.#drafts.button.setAttribute('aria-expanded', 'true');
-    this.#tell(this.#discarded.length > 0 ? 'A draft was discarded.' : '');
+    this.#tell(this.#discarded.length > 0 ? t('A draft was discarded.') : '');
     this.#panel.focus();
   }
 
@@ -120,7 +121,7 @@ export class DraftsPanel {
     this.#isReading = true;
     const state = stateOf(draft);
     const context = await this.#contextOf(draft)
-      .catch((error) => (isTransient(error) ? { note: '' } : { note: 'This conversation is no longer available.', isGone: true }));
+      .catch((error) => (isTransient(error) ? { note: '' } : { note: t('This conversation is no longer available.'), isGone: true }));
     if (this.isOpen) this.#contexts.set(keyOf(draft), { ...context, state });
     this.#isReading = false;
     this.draw();
@@ -133,10 +134,10 @@ export class DraftsPanel {
       await client.call('ReadHistory', { channelId, limit: 1 });
       await channels.learn([channelId]);
     }
-    if (channels.about(channelId)?.isArchived) return { note: 'This channel is archived.', isGone: true };
+    if (channels.about(channelId)?.isArchived) return { note: t('This channel is archived.'), isGone: true };
     if (!thread && !edit) return { note: '' };
     const view = await readLinked(client, { channelId, sequence: edit?.sequence ?? thread });
-    if (!view) return { note: edit ? 'The message is no longer available.' : 'The message that began this thread is no longer available.' };
+    if (!view) return { note: edit ? t('The message is no longer available.') : t('The message that began this thread is no longer available.') };
     return { note: attributedWords(view) };
   }
 
@@ -144,22 +145,22 @@ export class DraftsPanel {
   #rowOf(draft, { note, isGone } = { note: '' }) {
     const { channelId, thread, edit, text, uploads, name } = draft;
     const { channels } = this.#parts;
-    const sign = channels.about(channelId)?.isDirect ? icon('people', 'Direct messages') : channels.isPrivate(channelId) ? icon('lock', 'Private') : '#';
+    const sign = channels.about(channelId)?.isDirect ? icon('people', t('Direct messages')) : channels.isPrivate(channelId) ? icon('lock', t('Private|channel')) : '#';
     const href = thread ? threadHash(channelId, thread) : `#${encodeURIComponent(channelId)}`;
     const card = make(isGone ? 'div' : 'a', { class: 'hit', href: isGone ? null : href, draggable: 'false' },
-      make('span', { class: 'hit-place' }, make('span', { class: 'hit-channel' }, sign, make('bdi', {}, name)), ' ', edit ? 'Unfinished edit' : thread ? 'In a thread' : ''), ' ',
+      make('span', { class: 'hit-place' }, make('span', { class: 'hit-channel' }, sign, make('bdi', {}, name)), ' ', edit ? t('Unfinished edit') : thread ? t('In a thread') : ''), ' ',
       note ? make('span', { class: 'draft-context', dir: 'auto' }, ...withCustomEmoji(note)) : null, ' ',
       make('span', { class: 'hit-text', dir: 'auto' }, withNames(text)),
-      ...uploads.map(({ record }) => make('span', { class: 'hit-file' }, icon('attach', 'File'), make('bdi', {}, plainName(record.name)))));
+      ...uploads.map(({ record }) => make('span', { class: 'hit-file' }, icon('attach', t('File')), make('bdi', {}, plainName(record.name)))));
     if (!isGone) card.addEventListener('click', (/** @type {MouseEvent} */ event) => this.#follow(draft, event));
-    const copy = textButton('Copy text', () => copyBy(copy, text));
-    const saves = (isGone ? uploads : []).map((upload) => textButton(`Save ${plainName(upload.record.name)}`, async () => {
+    const copy = textButton(t('Copy text'), () => copyBy(copy, text));
+    const saves = (isGone ? uploads : []).map((upload) => textButton(t('Save {file}', { file: plainName(upload.record.name) }), async () => {
       const [file] = await copiesOf([upload]);
       if (file) saveCopy(file, file.name);
-      else this.#tell('The browser has not kept that file.');
+      else this.#tell(t('The browser has not kept that file.'));
     }));
     return make('li', {}, card, make('div', { class: 'draft-actions', role: 'group', 'aria-label': name },
-      ...saves, text ? copy : null, textButton('Discard', () => this.#discard(draft))));
+      ...saves, text ? copy : null, textButton(t('Discard'), () => this.#discard(draft))));
   }
 
   /** @type {(draft: Draft, event: MouseEvent) => void} Puts the draft into the box, once the link has led there. */
@@ -183,7 +184,7 @@ export class DraftsPanel {
     this.#parts.outbox.files.remove(draft.uploads.filter((upload) => now.uploads.includes(upload)));
     this.#drafts.change(now, 'discard');
     this.#discarded = [...this.#discarded, { draft: now, files }].slice(-UNDO_MAX);
-    this.#tell('The draft was discarded.');
+    this.#tell(t('The draft was discarded.'));
     this.#undo.focus();
   }
 
@@ -192,7 +193,7 @@ export class DraftsPanel {
     if (!draft) return;
     this.#drafts.change(draft, 'restore');
     this.#parts.composer.attach(draft, files);
-    this.#tell(this.#discarded.length > 0 ? 'The draft is back. Another was discarded before it.' : 'The draft is back.');
+    this.#tell(this.#discarded.length > 0 ? t('The draft is back. Another was discarded before it.') : t('The draft is back.'));
     if (this.#undo.hidden) this.#panel.focus();
   }
 

@@ -7,6 +7,7 @@ import { isImage, NotShowable } from './image_cache.js';
 import { essenceOf, playerOf } from './media_types.js';
 import { onDemand } from '../lib/on_demand.js';
 import { forgetImages, images, OnlyOnRequest, retrying, startPreviews } from './previews.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').StoredFile} StoredFile */
 
@@ -88,7 +89,7 @@ class ImageBox extends HTMLElement {
     const image = await retrying(() => images.small.hold(this.file, signal), signal, (error) => {
       const state = error instanceof NotShowable ? 'invalid' : error instanceof OnlyOnRequest ? 'large' : 'failed';
       this.dataset.state = state;
-      setText(this.#frame, { invalid: 'No preview', large: 'Large image: open it to load it', failed: 'The image could not be loaded' }[state]);
+      setText(this.#frame, { invalid: t('No preview'), large: t('Large image: open it to load it'), failed: t('The image could not be loaded') }[state]);
     });
     if (!image) return;
     delete this.dataset.state;
@@ -164,8 +165,8 @@ export function openFile(file) {
 /** @param {StoredFile} file */
 function mediaCard(file) {
   const facts = make('span', { class: 'file-facts', 'data-file-id': file.fileId }, byteCount(Number(file.size)));
-  const button = make('button', { type: 'button', class: 'file-card', title: `Play ${plainName(file.name)}`, 'aria-haspopup': 'dialog' },
-    make('span', { class: 'file-icon' }, icon('play', 'Play')), make('span', { class: 'file-text' }, fileNameElement(file.name), ' ', facts));
+  const button = make('button', { type: 'button', class: 'file-card', title: t('Play {file}', { file: plainName(file.name) }), 'aria-haspopup': 'dialog' },
+    make('span', { class: 'file-icon' }, icon('play', t('Play|verb'))), make('span', { class: 'file-text' }, fileNameElement(file.name), ' ', facts));
   button.addEventListener('click', () => openFile(file));
   return button;
 }
@@ -174,8 +175,8 @@ function mediaCard(file) {
 function fileCard(file) {
   if (playerOf(file)) return mediaCard(file);
   const facts = make('span', { class: 'file-facts' });
-  const button = make('button', { type: 'button', class: 'file-card', title: `Download ${plainName(file.name)}` },
-    make('span', { class: 'file-icon' }, icon('file', 'Download')), make('span', { class: 'file-text' }, fileNameElement(file.name), ' ', facts));
+  const button = make('button', { type: 'button', class: 'file-card', title: t('Download {file}', { file: plainName(file.name) }) },
+    make('span', { class: 'file-icon' }, icon('file', t('Download|verb'))), make('span', { class: 'file-text' }, fileNameElement(file.name), ' ', facts));
   return saveButton(button, facts, file);
 }
 

@@ -8,16 +8,17 @@ import { saveBlob } from './file_saves.js';
 import { explainFileError, fileNameElement, plainName } from './file_words.js';
 import { imageUrl, isImage } from './image_cache.js';
 import { essenceOf, playerOf } from './media_types.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {{name: string, contentType: string}} Described */
 
 const FILE_ID = /^[\da-f]+$/i;
 // A node does not tell these apart, so that an id reveals nothing.
-const NOT_FOUND = 'This file was deleted, or it is in a conversation that you cannot read.';
+const NOT_FOUND = t('This file was deleted, or it is in a conversation that you cannot read.');
 
 class FileDialog {
-  #facts = make('p', { class: 'file-facts' }, 'Loading…');
+  #facts = make('p', { class: 'file-facts' }, t('Loading…'));
   #stage = make('div');
   #actions = make('menu');
   #closing = new AbortController();
@@ -43,7 +44,7 @@ class FileDialog {
    */
   async load(client, fileId) {
     if (!FILE_ID.test(fileId)) {
-      this.#warn('This link is incomplete or damaged.');
+      this.#warn(t('This link is incomplete or damaged.'));
       return;
     }
     const { signal } = this.#closing;
@@ -55,14 +56,14 @@ class FileDialog {
           file = described;
           part('file-dialog-title').replaceChildren(fileNameElement(file.name));
         },
-        onProgress: ({ loaded, total }) => setText(this.#facts, `${byteCount(loaded)} of ${byteCount(total)}`),
+        onProgress: ({ loaded, total }) => setText(this.#facts, t('{size} of {total}', { size: byteCount(loaded), total: byteCount(total) })),
       });
       setText(this.#facts, byteCount(blob.size));
-      this.#actions.append(make('li', {}, button('Download', () => saveBlob(blob, file.name))));
+      this.#actions.append(make('li', {}, button(t('Download|verb'), () => saveBlob(blob, file.name))));
       await this.#show(blob, file);
     } catch (error) {
       const { reason } = /** @type {any} */ (error);
-      this.#warn(['FILE_NOT_FOUND', 'INVALID_FIELD'].includes(reason) ? NOT_FOUND : `The file was not loaded: ${explainFileError(error)}.`);
+      this.#warn(['FILE_NOT_FOUND', 'INVALID_FIELD'].includes(reason) ? NOT_FOUND : t('The file was not loaded: {reason}.', { reason: explainFileError(error) }));
     }
     if (signal.aborted) this.close();
   }
@@ -78,7 +79,7 @@ class FileDialog {
       const player = make(kind, { src: this.#url, controls: '', autoplay: '', playsinline: '', 'aria-label': plainName(file.name) });
       player.addEventListener('error', () => {
         player.remove();
-        this.#warn('This browser cannot play the file. Download it instead.');
+        this.#warn(t('This browser cannot play the file. Download it instead.'));
       });
       this.#stage.append(player);
       player.focus();
@@ -104,7 +105,7 @@ let shown = null;
  */
 export function openFileDialog(client, { fileId, name }) {
   shown?.dialog.close();
-  shown = { dialog: new FileDialog(name ?? 'File'), fileId, isOfMessage: name !== undefined };
+  shown = { dialog: new FileDialog(name ?? t('File')), fileId, isOfMessage: name !== undefined };
   shown.dialog.load(client, fileId);
 }
 

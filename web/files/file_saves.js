@@ -4,6 +4,7 @@ import { explainFileError, plainName } from './file_words.js';
 import { byteCount } from '../lib/format.js';
 import { loadOriginal } from './previews.js';
 import { TaskQueue } from '../lib/task_queue.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').StoredFile} StoredFile */
 
@@ -43,14 +44,14 @@ async function save(file) {
   const { signal } = controller;
   const size = byteCount(Number(file.size));
   /** @param {{loaded: number}} progress */
-  const onProgress = ({ loaded }) => report(file, `${byteCount(loaded)} of ${size}. Press to cancel`);
+  const onProgress = ({ loaded }) => report(file, t('{size} of {total}. Press to cancel', { size: byteCount(loaded), total: size }));
   running.set(file.fileId, controller);
   onProgress({ loaded: 0 });
   try {
     saveBlob(await queue.run(signal, () => loadOriginal(file, { signal, onProgress })), file.name);
     report(file, size);
   } catch (error) {
-    report(file, signal.aborted ? size : `Not downloaded: ${explainFileError(error)}.`, !signal.aborted);
+    report(file, signal.aborted ? size : t('Not downloaded: {reason}.', { reason: explainFileError(error) }), !signal.aborted);
   } finally {
     running.delete(file.fileId);
   }

@@ -1,6 +1,7 @@
 // Names of files and errors about them, as people read them.
 import { make } from '../lib/dom.js';
 import { byteCount, explain } from '../lib/format.js';
+import { t, tn } from '../languages/translate.js';
 
 // Invisible characters, among them those that reverse the text. Joiners belong to ordinary spelling and to emoji.
 const INVISIBLE = /(?![\u200c\u200d])[\p{Cc}\p{Cf}]/gu;
@@ -31,7 +32,8 @@ export function fileNameElement(name) {
  */
 export function filesExcerpt(files) {
   if (files.length === 0) return '';
-  return `${plainName(files[0].name)}${files.length > 1 ? ` and ${files.length - 1} more` : ''}`;
+  const file = plainName(files[0].name);
+  return files.length > 1 ? tn('{file} and {count} more', '{file} and {count} more', files.length - 1, { file }) : file;
 }
 
 /**
@@ -41,18 +43,18 @@ export function filesExcerpt(files) {
  */
 export function explainFileError(error) {
   switch (error.reason) {
-    case 'FILES_DISABLED': return 'files are switched off on this server';
+    case 'FILES_DISABLED': return t('files are switched off on this server');
     case 'FILE_TOO_LARGE':
-      return error.data?.maxBytes ? `it is larger than the limit of ${byteCount(Number(error.data.maxBytes))}` : 'it is too large for this server';
-    case 'FILE_QUOTA': return 'there is no space for more of your files right now. Try again in an hour, or ask an admin';
-    case 'DISK_FULL': return 'the server has run out of space for files. Tell an admin';
-    case 'FILE_STORE_UNAVAILABLE': return 'files cannot be reached right now. Try again in a moment';
-    case 'CORRUPT': return 'the stored file is damaged or missing, and an admin has to restore it';
-    case 'FILE_NOT_FOUND': return 'the file was deleted or has expired';
-    case 'FILE_UNREADABLE': return 'it is a folder, or has changed since you chose it';
-    case 'FILE_LOST': return 'this browser could not keep the file. Attach it again';
-    case 'LOCATION_KEPT': return 'this photo may tell where it was taken, and that could not be removed';
-    case 'TIMEOUT': case 'CONNECTION_LOST': case 'UPLOAD_STALLED': return 'the connection was lost';
+      return error.data?.maxBytes ? t('it is larger than the limit of {size}', { size: byteCount(Number(error.data.maxBytes)) }) : t('it is too large for this server');
+    case 'FILE_QUOTA': return t('there is no space for more of your files right now. Try again in an hour, or ask an admin');
+    case 'DISK_FULL': return t('the server has run out of space for files. Tell an admin');
+    case 'FILE_STORE_UNAVAILABLE': return t('files cannot be reached right now. Try again in a moment');
+    case 'CORRUPT': return t('the stored file is damaged or missing, and an admin has to restore it');
+    case 'FILE_NOT_FOUND': return t('the file was deleted or has expired');
+    case 'FILE_UNREADABLE': return t('it is a folder, or has changed since you chose it');
+    case 'FILE_LOST': return t('this browser could not keep the file. Attach it again');
+    case 'LOCATION_KEPT': return t('this photo may tell where it was taken, and that could not be removed');
+    case 'TIMEOUT': case 'CONNECTION_LOST': case 'UPLOAD_STALLED': return t('the connection was lost');
     default: return explain(error);
   }
 }

@@ -62,7 +62,7 @@ function metadataItems(meta) {
     const { reader, version } = open([box], 'infe');
     const id = reader.number(version === 3 ? 4 : 2);
     const type = textAt(reader.take(6), 2, 4);
-    if (['Exif', 'mime', 'uri '].includes(type)) types.set(id, type);
+    if (['Exif', 'mime', 'uri '].includes(type)) types.set(id, type); // not translated: item types
     else if (!PICTURES.test(type)) throw new RangeError('an unknown item');
   }
   return types;

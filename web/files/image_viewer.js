@@ -9,6 +9,7 @@ import { button as textButton } from '../lib/forms.js';
 import { NotShowable } from './image_cache.js';
 import { images, isOriginal, LARGE_SIDE, OnlyOnRequest, retrying } from './previews.js';
 import { onSwipe } from './swipe.js';
+import { isRightToLeft, t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').StoredFile} StoredFile */
 /** @typedef {import('../messages/timeline.js').Timeline} Timeline */
@@ -16,6 +17,7 @@ import { onSwipe } from './swipe.js';
 
 const SIZES = ['small', 'large', 'original'];
 const PINCHED_SCALE_MIN = 1.05;
+const DIRECTION = isRightToLeft ? -1 : 1;
 
 const isPinched = () => (window.visualViewport?.scale ?? 1) > PINCHED_SCALE_MIN;
 
@@ -45,10 +47,10 @@ class Viewer {
   #title = make('h2', { id: 'image-title' });
   #facts = make('div', { class: 'viewer-facts' });
   #tools = make('span');
-  #close = iconButton('close', 'Close', () => this.close());
-  #previous = iconButton('back', 'Previous image', () => this.#step(-1));
-  #next = iconButton('back', 'Next image', () => this.#step(1), 'is-mirrored');
-  #zoom = make('button', { type: 'button', class: 'viewer-zoom', title: 'Actual size' });
+  #close = iconButton('close', t('Close'), () => this.close());
+  #previous = iconButton('back', t('Previous image'), () => this.#step(-1));
+  #next = iconButton('back', t('Next image'), () => this.#step(1), 'is-mirrored');
+  #zoom = make('button', { type: 'button', class: 'viewer-zoom', title: t('Actual size') });
   #stage = make('div', { class: 'viewer-stage' });
   #status = make('p', { class: 'viewer-status', role: 'status' });
   #dialog = make('dialog', { id: 'image-dialog', class: 'viewer', 'aria-labelledby': 'image-title' },
@@ -68,14 +70,14 @@ class Viewer {
     this.#facts.setAttribute('aria-live', 'off');
     this.#dialog.addEventListener('keydown', (/** @type {KeyboardEvent} */ { key, altKey, metaKey }) => {
       const step = { ArrowLeft: -1, ArrowRight: 1 }[key];
-      if (step && !altKey && !metaKey && !this.#isZoomed) this.#step(step);
+      if (step && !altKey && !metaKey && !this.#isZoomed) this.#step(step * DIRECTION);
     });
     this.#dialog.addEventListener('click', (/** @type {Event} */ { target }) => {
       if (target === this.#dialog || target === this.#stage) this.close();
     });
     this.#dialog.addEventListener('close', () => this.close());
     this.#zoom.addEventListener('click', () => this.#keepingCenter(() => this.#setZoom(!this.#isZoomed)));
-    onSwipe(this.#stage, (step) => this.#step(step));
+    onSwipe(this.#stage, (step) => this.#step(step * DIRECTION));
     window.visualViewport?.addEventListener('resize', () => {
       this.#setZoom(this.#isZoomed);
       if (isPinched()) this.#loadOriginal();
@@ -114,25 +116,29 @@ class Viewer {
   /** @param {() => void} resize */
   #keepingCenter(resize) {
     const stage = this.#stage;
-    const x = (stage.scrollLeft + stage.clientWidth / 2) / stage.scrollWidth;
+    const x = (stage.scrollLeft + DIRECTION * stage.clientWidth / 2) / stage.scrollWidth;
     const y = (stage.scrollTop + stage.clientHeight / 2) / stage.scrollHeight;
     resize();
-    stage.scrollTo(x * stage.scrollWidth - stage.clientWidth / 2, y * stage.scrollHeight - stage.clientHeight / 2);
+    stage.scrollTo(x * stage.scrollWidth - DIRECTION * stage.clientWidth / 2, y * stage.scrollHeight - stage.clientHeight / 2);
   }
 
   /** @param {number} step -1 or 1 */
   async #step(step) {
     const { signal } = this.#shown;
-    const which = step < 0 ? 'earlier' : 'later';
     let problem = '';
     if (!this.#album.beside(this.file, step)) {
-      setText(this.#status, `Looking for ${which} photos…`);
-      await this.#album.extend(step).catch((error) => { problem = `The ${which} messages could not be read: ${explain(error)}.`; });
+      setText(this.#status, step < 0 ? t('Looking for earlier photos…') : t('Looking for later photos…'));
+      await this.#album.extend(step).catch((error) => {
+        const reason = explain(error);
+        problem = step < 0 ? t('The earlier messages could not be read: {reason}.', { reason }) : t('The later messages could not be read: {reason}.', { reason });
+      });
       if (signal.aborted) return;
     }
     const file = this.#album.beside(this.file, step);
     if (file) this.#show(file, step);
-    else setText(this.#status, problem || (this.#album.isComplete(step) ? `No ${which} photos.` : `For ${which} photos, scroll the conversation.`));
+    else if (problem) setText(this.#status, problem);
+    else if (this.#album.isComplete(step)) setText(this.#status, step < 0 ? t('No earlier photos.') : t('No later photos.'));
+    else setText(this.#status, step < 0 ? t('For earlier photos, scroll the conversation.') : t('For later photos, scroll the conversation.'));
     this.#offerSteps();
   }
 
@@ -157,12 +163,12 @@ class Viewer {
     if (this.#tools.contains(document.activeElement) || this.#stage.contains(document.activeElement)) this.#close.focus();
     this.#title.replaceChildren(fileNameElement(file.name));
     this.#facts.replaceChildren(facts);
-    this.#tools.replaceChildren(canSharePhoto(file) ? iconButton('share', 'Share', () => exportPhoto(file, 'Share')) : '',
-      saveButton(iconButton('down', 'Download', () => {}), facts, file));
+    this.#tools.replaceChildren(canSharePhoto(file) ? iconButton('share', t('Share|verb'), () => exportPhoto(file, 'Share')) : '', // not translated: the verb is a code
+      saveButton(iconButton('down', t('Download|verb'), () => {}), facts, file));
     this.#stage.replaceChildren();
     this.#setZoom(false);
     this.#offerSteps();
-    setText(this.#status, 'Loading…');
+    setText(this.#status, t('Loading…'));
     const small = await this.#load('small', () => (step === 0 ? this.#loadOriginal() : this.#offerOriginal()));
     if (!small || signal.aborted) return;
     const following = step !== 0 && this.#album.beside(file, step);
@@ -172,7 +178,7 @@ class Viewer {
 
   #offerOriginal() {
     setText(this.#status, '');
-    this.#stage.replaceChildren(textButton(`Load this image (${byteCount(Number(this.file.size))})`, () => {
+    this.#stage.replaceChildren(textButton(t('Load this image ({size})', { size: byteCount(Number(this.file.size)) }), () => {
       this.#close.focus();
       this.#stage.replaceChildren();
       this.#loadOriginal();
@@ -182,7 +188,7 @@ class Viewer {
   #loadOriginal() {
     if (this.#wantsOriginal || SIZES[this.#rank] === 'original') return;
     this.#wantsOriginal = true;
-    setText(this.#status, 'Loading the original…');
+    setText(this.#status, t('Loading the original…'));
     this.#load('original');
   }
 
@@ -196,8 +202,8 @@ class Viewer {
     const image = await retrying(() => images[size].hold(file, signal), signal, (error) => {
       if (size === 'large') return; // the small one stays
       if (error instanceof OnlyOnRequest) onTooLarge?.();
-      else if (error instanceof NotShowable) setText(this.#status, 'This image is damaged, too large, or in a format that this browser cannot show. You can download it.');
-      else setText(this.#status, `The image could not be loaded: ${explainFileError(error)}.`);
+      else if (error instanceof NotShowable) setText(this.#status, t('This image is damaged, too large, or in a format that this browser cannot show. You can download it.'));
+      else setText(this.#status, t('The image could not be loaded: {reason}.', { reason: explainFileError(error) }));
     });
     if (!image) return undefined;
     const element = make('img', { src: image.url, alt: plainName(file.name), draggable: 'false' });

@@ -7,6 +7,7 @@ import { byteCount } from '../lib/format.js';
 import { button } from '../lib/forms.js';
 import { essenceOf } from './media_types.js';
 import { loadOriginal, retrying } from './previews.js';
+import { t } from '../languages/translate.js';
 
 /** @type {{fileId: string, dialog: HTMLDialogElement} | null} */
 let current = null;
@@ -18,8 +19,8 @@ let current = null;
 export async function openExport(file, verb) {
   const controller = new AbortController();
   const { signal } = controller;
-  const status = make('p', { class: 'file-facts' }, 'Downloading…');
-  const dialog = openDialog('export-dialog', `${verb} photo`, fileNameElement(file.name), status);
+  const status = make('p', { class: 'file-facts' }, t('Downloading…'));
+  const dialog = openDialog('export-dialog', verb === 'Save' ? t('Save photo') : t('Share photo'), fileNameElement(file.name), status);
   current?.dialog.close();
   current = { fileId: file.fileId, dialog };
   dialog.addEventListener('close', () => {
@@ -31,8 +32,8 @@ export async function openExport(file, verb) {
     setText(status, words);
   };
   /** @param {{loaded: number}} progress */
-  const onProgress = ({ loaded }) => tell(`${byteCount(loaded)} of ${byteCount(Number(file.size))}`);
-  const blob = await retrying(() => loadOriginal(file, { signal, onProgress }), signal, (error) => tell(`Not downloaded: ${explainFileError(error)}.`, true));
+  const onProgress = ({ loaded }) => tell(t('{size} of {total}', { size: byteCount(loaded), total: byteCount(Number(file.size)) }));
+  const blob = await retrying(() => loadOriginal(file, { signal, onProgress }), signal, (error) => tell(t('Not downloaded: {reason}.', { reason: explainFileError(error) }), true));
   if (!blob) return;
   const save = () => {
     saveBlob(blob, file.name);
@@ -43,9 +44,9 @@ export async function openExport(file, verb) {
     .then(() => dialog.close());
   // A browser shares only within seconds of a tap, which the download may have outlasted.
   const askAgain = () => {
-    const again = button('Share', () => share().catch(() => tell('The browser cannot share this photo. Save it instead.', true)), 'button primary');
-    tell('The photo is ready.');
-    dialog.append(make('menu', {}, button('Save', save), again));
+    const again = button(t('Share|verb'), () => share().catch(() => tell(t('The browser cannot share this photo. Save it instead.'), true)), 'button primary');
+    tell(t('The photo is ready.'));
+    dialog.append(make('menu', {}, button(t('Save'), save), again));
     again.focus();
   };
   if (verb === 'Save') save();

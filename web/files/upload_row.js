@@ -5,6 +5,7 @@ import { byteCount } from '../lib/format.js';
 import { imageUrl, isPreviewed } from './image_cache.js';
 import { playerOf } from './media_types.js';
 import { onDemand } from '../lib/on_demand.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('./upload.js').Upload} Upload */
 
@@ -19,13 +20,12 @@ const withSaves = onDemand(() => import('./file_saves.js'));
 export const saveCopy = (blob, name) => withSaves(({ saveBlob }) => saveBlob(blob.slice(0, blob.size, 'application/octet-stream'), name));
 
 /** @param {Upload} upload */
-function factsOf({ record, sentBytes, isUploading, isOnlyHere, isCopying }) {
+function factsOf({ record, sentBytes, isUploading }) {
   const size = byteCount(record.size);
-  const warning = isOnlyHere && !isCopying ? '. This browser cannot store it: keep this tab open' : '';
-  if (isUploading && sentBytes === null) return `${size}, waiting${warning}`;
-  if (sentBytes !== null) return (sentBytes < record.size ? `${byteCount(sentBytes)} of ${size}` : `${size}, finishing`) + warning;
-  if (record.location === 'removed') return `${size}, location and camera details removed${warning}`;
-  return size + (playerOf(record) === 'video' ? ', may show where it was filmed' : '') + warning;
+  if (isUploading && sentBytes === null) return t('{size}, waiting', { size });
+  if (sentBytes !== null) return sentBytes < record.size ? t('{size} of {total}', { size: byteCount(sentBytes), total: size }) : t('{size}, finishing', { size });
+  if (record.location === 'removed') return t('{size}, location and camera details removed', { size });
+  return playerOf(record) === 'video' ? t('{size}, may show where it was filmed', { size }) : size;
 }
 
 export class UploadRow {
@@ -37,7 +37,7 @@ export class UploadRow {
   #picture = make('span', { class: 'file-icon' }, icon('file'));
   #facts = make('span', { class: 'file-facts' });
   #progress = make('progress', { max: '1', value: '0' });
-  #save = make('button', { type: 'button', class: 'text-button upload-save' }, 'Save');
+  #save = make('button', { type: 'button', class: 'text-button upload-save' }, t('Save'));
   #retry = make('button', { type: 'button', class: 'text-button' });
   #remove = make('button', { type: 'button', class: 'icon-button' }, icon('close'));
 
@@ -52,10 +52,10 @@ export class UploadRow {
     /** @type {HTMLElement} */
     this.element = make('li', { class: 'upload' }, this.#picture,
       make('span', { class: 'file-text' }, fileNameElement(name), this.#facts, this.#progress), this.#save, ...draft ? [this.#retry, this.#remove] : []);
-    this.#progress.setAttribute('aria-label', `Upload of ${plainName(name)}`);
-    this.#save.setAttribute('aria-label', `Save ${plainName(name)}`);
+    this.#progress.setAttribute('aria-label', t('Upload of {file}', { file: plainName(name) }));
+    this.#save.setAttribute('aria-label', t('Save {file}', { file: plainName(name) }));
     this.#save.addEventListener('click', () => upload.data()
-      .then((data) => saveCopy(data, name), (error) => setText(this.#facts, `Not saved: ${explainFileError(error)}.`)));
+      .then((data) => saveCopy(data, name), (error) => setText(this.#facts, t('Not saved: {reason}.', { reason: explainFileError(error) }))));
     this.#remove.addEventListener('click', () => draft?.onRemove());
     this.#retry.addEventListener('click', () => {
       this.#remove.focus();
@@ -79,7 +79,7 @@ export class UploadRow {
   }
 
   #render() {
-    const { record, hasFailed, isUploading, isMissing, sentBytes } = this.#upload;
+    const { record, hasFailed, isUploading, isMissing, isOnlyHere, isCopying, sentBytes } = this.#upload;
     const name = plainName(record.name);
     const error = record.location === 'kept' && !isMissing ? { reason: 'LOCATION_KEPT' } : this.#upload.error ?? { reason: 'FILE_LOST' };
     const before = this.element.dataset.state;
@@ -87,18 +87,20 @@ export class UploadRow {
     if (isUploading) state = 'uploading';
     if (hasFailed) state = 'failed';
     this.element.dataset.state = state;
-    setText(this.#facts, hasFailed && this.#draft ? `Not uploaded: ${explainFileError(error)}.` : factsOf(this.#upload));
+    const status = factsOf(this.#upload);
+    const facts = isOnlyHere && !isCopying ? t('{status}. This browser cannot store it: keep this tab open', { status }) : status;
+    setText(this.#facts, hasFailed && this.#draft ? t('Not uploaded: {reason}.', { reason: explainFileError(error) }) : facts);
     this.#progress.hidden = state !== 'uploading';
     this.#progress.value = (sentBytes ?? 0) / (record.size || 1);
     this.#save.hidden = isMissing || error.reason === 'FILE_UNREADABLE';
     this.#retry.hidden = !hasFailed || isMissing || FINAL.includes(error.reason);
-    setText(this.#retry, record.location === 'kept' ? 'Upload anyway' : 'Retry');
-    this.#retry.setAttribute('aria-label', `${this.#retry.textContent} ${name}`);
-    this.#remove.title = state === 'uploading' ? 'Cancel' : 'Remove';
-    this.#remove.setAttribute('aria-label', `${this.#remove.title} ${name}`);
+    setText(this.#retry, record.location === 'kept' ? t('Upload anyway') : t('Retry'));
+    this.#retry.setAttribute('aria-label', record.location === 'kept' ? t('Upload anyway {file}', { file: name }) : t('Retry {file}', { file: name }));
+    this.#remove.title = state === 'uploading' ? t('Cancel') : t('Remove');
+    this.#remove.setAttribute('aria-label', state === 'uploading' ? t('Cancel {file}', { file: name }) : t('Remove {file}', { file: name }));
     if (this.#previewUrl === null && !isMissing && isPreviewed(record)) this.#preview();
     if (!before || before === state) return;
     if (hasFailed) this.#draft?.announce(`${name}. ${this.#facts.textContent}`);
-    else if (state === 'stored') this.#draft?.announce(`${name} is uploaded.`);
+    else if (state === 'stored') this.#draft?.announce(t('{file} is uploaded.', { file: name }));
   }
 }

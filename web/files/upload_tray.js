@@ -1,15 +1,15 @@
 // The files of the draft that is in the message box. They come by button, paste or drop.
 import { icon, make, setText } from '../lib/dom.js';
 import { plainName } from './file_words.js';
-import { plural } from '../lib/format.js';
 import { UploadRow } from './upload_row.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('./upload.js').Upload} Upload */
 /** @typedef {{channelId: string, thread: number}} Place of a draft; `thread` is 0 in the channel itself */
 
 const MESSAGE_FILES_MAX = 10;
-const HAS_FAILED = 'A file was not uploaded. Retry or remove it, then send again.';
+const HAS_FAILED = t('A file was not uploaded. Retry or remove it, then send again.');
 
 /** @param {DragEvent} event */
 const hasFiles = ({ dataTransfer }) => dataTransfer?.types.includes('Files') ?? false;
@@ -27,12 +27,12 @@ export class UploadTray {
   #place = null;
   #isEditing = false;
   #input = make('input', { type: 'file', id: 'attach-input', multiple: '', hidden: '' });
-  #list = make('ul', { class: 'uploads', 'aria-label': 'Files of this message' });
+  #list = make('ul', { class: 'uploads', 'aria-label': t('Files of this message') });
   #note = make('p', { class: 'upload-note', id: 'upload-note' });
   #announcer = make('p', { class: 'visually-hidden', role: 'status' });
   #dropZone = make('div', { class: 'drop-zone', id: 'drop-zone', 'aria-hidden': 'true', hidden: '' });
   /** @type {HTMLButtonElement} */
-  button = make('button', { type: 'button', class: 'icon-button', id: 'attach-button', 'aria-label': 'Attach files', title: 'Attach files' },
+  button = make('button', { type: 'button', class: 'icon-button', id: 'attach-button', 'aria-label': t('Attach files'), title: t('Attach files') },
     icon('attach'));
 
   /** @type {HTMLElement} */
@@ -62,9 +62,9 @@ export class UploadTray {
 
   /** Why no file can be added now; empty if one can. */
   get #obstacle() {
-    if (!this.#place || this.button.disabled) return 'Files cannot be attached here.';
+    if (!this.#place || this.button.disabled) return t('Files cannot be attached here.');
     const { hello } = this.#client;
-    return hello && !Number(hello.maxFileBytes) ? 'Files are switched off on this server. An admin can switch them on.' : '';
+    return hello && !Number(hello.maxFileBytes) ? t('Files are switched off on this server. An admin can switch them on.') : '';
   }
 
   /** @param {{isAllowed: boolean, isEditing: boolean}} box where nothing may be written, files can still be saved or removed */
@@ -87,7 +87,7 @@ export class UploadTray {
   /** Returns whether the files can be sent, and otherwise says why not. */
   check() {
     const shown = this.#shown;
-    if (shown.length > MESSAGE_FILES_MAX) this.#say(`A message can have ${MESSAGE_FILES_MAX} files. Remove some, then send again.`);
+    if (shown.length > MESSAGE_FILES_MAX) this.#say(tn('A message can have {count} file. Remove some, then send again.', 'A message can have {count} files. Remove some, then send again.', MESSAGE_FILES_MAX));
     else this.#say(shown.some(({ hasFailed }) => hasFailed) ? HAS_FAILED : '');
     return this.#note.textContent === '';
   }
@@ -103,9 +103,9 @@ export class UploadTray {
     const kept = files.slice(0, capacity).map((file) => this.#files.add(place, file));
     const left = files.slice(capacity);
     if (left.length > 0) {
-      const what = left.length === 1 ? `${plainName(left[0].name)} was` : `${plural(left.length, 'file')} were`;
-      const limit = this.#files.capacity > 0 ? `a message can have ${MESSAGE_FILES_MAX} files` : 'too many files are unsent. Send or remove some first';
-      tell(`${what} not added: ${limit}.`);
+      const reason = this.#files.capacity > 0 ? tn('a message can have {count} file', 'a message can have {count} files', MESSAGE_FILES_MAX) : t('too many files are unsent. Send or remove some first');
+      if (left.length === 1) tell(t('{file} was not added: {reason}.', { file: plainName(left[0].name), reason }));
+      else tell(tn('{count} file was not added: {reason}.', '{count} files were not added: {reason}.', left.length, { reason }));
     }
     return (await Promise.all(kept)).every(Boolean) && left.length === 0;
   }
@@ -137,7 +137,7 @@ export class UploadTray {
     window.addEventListener('dragenter', (event) => {
       if (!hasFiles(event)) return;
       depth += 1;
-      setText(this.#dropZone, this.#obstacle || 'Drop files to attach them');
+      setText(this.#dropZone, this.#obstacle || t('Drop files to attach them'));
       this.#dropZone.hidden = !isOpen();
     });
     window.addEventListener('dragleave', () => {

@@ -5,18 +5,18 @@ import { explain } from '../lib/format.js';
 import { memory } from '../lib/memory.js';
 import { tab } from '../store/state.js';
 import { overrides } from '../store/overrides.js';
+import { t } from '../languages/translate.js';
 
-const ONLY_IN_TAB = 'Only while a tab is open';
-export const HOME_SCREEN = 'For notifications on this device, tap Share, then "Add to Home Screen", and open the chat from there.';
+export const HOME_SCREEN = t('For notifications on this device, tap Share, then "Add to Home Screen", and open the chat from there.');
 const NOTES = {
-  on: 'Also when no tab is open.',
-  noAccount: `${ONLY_IN_TAB}: push needs a login with an account.`,
-  noSupport: `${ONLY_IN_TAB}: this browser has no push.`,
+  on: t('Also when no tab is open.'),
+  noAccount: t('Only while a tab is open: push needs a login with an account.'),
+  noSupport: t('Only while a tab is open: this browser has no push.'),
 };
 /** @type {Record<string, string>} */
 const PROBLEMS = {
-  PUSH_DISABLED: 'push is off on this server',
-  HOST_NOT_ALLOWED: 'this server does not allow this browser\'s push service',
+  PUSH_DISABLED: t('push is off on this server'),
+  HOST_NOT_ALLOWED: t('this server does not allow this browser\'s push service'),
 };
 
 /** Safari on iOS has notifications only for an app on the Home Screen. An iPad calls itself a Mac. */
@@ -107,8 +107,8 @@ export class Push {
     }).catch((error) => {
       if (wanted !== this.#wanted) return;
       this.#hasFailed = true;
-      const problem = error instanceof DOMException ? 'this browser could not reach its push service' : PROBLEMS[error.reason] ?? explain(error);
-      if (isOn) this.#say(`${ONLY_IN_TAB}: ${problem}.`);
+      const problem = error instanceof DOMException ? t('this browser could not reach its push service') : PROBLEMS[error.reason] ?? explain(error);
+      if (isOn) this.#say(t('Only while a tab is open: {reason}.', { reason: problem }));
     });
   }
 
@@ -165,9 +165,9 @@ export class Push {
   async #test() {
     this.#tests += 1;
     const number = this.#tests;
-    const text = await this.#client.call('TestPush', { endpoint: this.#endpoint }).then(() => 'A test is on its way.', (error) => {
-      if (error.reason === 'PUSH_NOT_REGISTERED') return 'The push service has ended this subscription. Turn notifications off and on again.';
-      return error.reason === 'RATE_LIMITED' ? 'Wait 10 seconds before the next test.' : `No test was sent: ${PROBLEMS[error.reason] ?? explain(error)}.`;
+    const text = await this.#client.call('TestPush', { endpoint: this.#endpoint }).then(() => t('A test is on its way.'), (error) => {
+      if (error.reason === 'PUSH_NOT_REGISTERED') return t('The push service has ended this subscription. Turn notifications off and on again.');
+      return error.reason === 'RATE_LIMITED' ? t('Wait 10 seconds before the next test.') : t('No test was sent: {reason}.', { reason: PROBLEMS[error.reason] ?? explain(error) });
     });
     if (this.#endpoint && number === this.#tests) this.#say(text);
   }

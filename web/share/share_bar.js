@@ -3,6 +3,7 @@ import { make, part, setText } from '../lib/dom.js';
 import { filesExcerpt } from '../files/file_words.js';
 import { button } from '../lib/forms.js';
 import { finishShare, listShares, readShare } from './shares.js';
+import { t } from '../languages/translate.js';
 
 const EXCERPT_MAX = 200;
 
@@ -26,17 +27,17 @@ export async function showNextShare(composer) {
   const excerpt = [filesExcerpt(share.files), share.text.slice(0, EXCERPT_MAX)].filter(Boolean).join(' · ');
   /** @type {(prompt: HTMLElement, ...buttons: HTMLElement[]) => HTMLElement} */
   const bar = (prompt, ...buttons) => make('div', { class: 'banner share-bar', role: 'alert' },
-    make('div', { class: 'file-text' }, prompt, make('bdi', {}, excerpt)), button('Discard', () => finish(), 'text-button'), ...buttons);
-  const prompt = make('b', {}, 'Share in this conversation?');
+    make('div', { class: 'file-text' }, prompt, make('bdi', {}, excerpt)), button(t('Discard'), () => finish(), 'text-button'), ...buttons);
+  const prompt = make('b', {}, t('Share in this conversation?'));
   const add = async () => {
     const { channelId } = composer.place;
     if (!channelId || !composer.isAllowed) {
-      setText(prompt, 'Choose a conversation in which you can write');
+      setText(prompt, t('Choose a conversation in which you can write'));
       return;
     }
     await finish(() => composer.receive({ channelId, ...share }));
     composer.focus();
   };
-  part('switcher-button').before(bar(make('b', {}, 'Choose a conversation to share in')));
-  part('banner').after(bar(prompt, button('Add here', add, 'button primary')));
+  part('switcher-button').before(bar(make('b', {}, t('Choose a conversation to share in'))));
+  part('banner').after(bar(prompt, button(t('Add here'), add, 'button primary')));
 }

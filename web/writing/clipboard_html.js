@@ -21,7 +21,7 @@ const SPACE_MAX = 1000; // in a row
 const BREAKS_MAX = 2000;
 const DEPTH_MAX = 100;
 const MARKS = /** @type {const} */ (['strong', 'em', 's', 'a', 'code']);
-const UNSEEN = 'script, noframes, noscript, template, title, xml, iframe, object, svg, annotation, comment, [hidden]';
+const UNSEEN = 'script, noframes, noscript, template, title, xml, iframe, object, svg, annotation, comment, [hidden]'; // not translated: a selector
 const OWN_CONTROLS = '.link-host, .code-language, [data-copies], .message > .avatar, .message > .actions';
 const KEPT_BLOCK = /^(?:h[1-6]|p|blockquote|[uo]l|li|table|caption|t[rdh]|thead|tbody|tfoot|br|hr)$/;
 const OTHER_BLOCK = /^(?:div|section|article|header|footer|main|aside|nav|address|center|figure|figcaption|d[ltd]|details|summary|form|option)$/;
@@ -57,7 +57,7 @@ function lookOf(element, styles, outer) {
     strong: !isHeading && has('font-weight', /bold|[6-9]\d\d/, 'x-b, x-strong', outer.strong),
     em: has('font-style', /italic|oblique/, 'x-i, x-em', outer.em),
     s: outer.s || ['text-decoration', 'text-decoration-line'].some((style) => has(style, /line-through/, 'x-s, del, x-strike')),
-    code: has('font-family', MONOSPACE, 'x-code, x-tt, kbd, samp', outer.code),
+    code: has('font-family', MONOSPACE, 'x-code, x-tt, kbd, samp', outer.code), // not translated: a selector
     keepsSpace: has(styles.has('white-space') ? 'white-space' : 'white-space-collapse', /pre|break-spaces/, '.message .text', outer.keepsSpace),
     isHeading,
     depth: outer.depth + 1,

@@ -50,9 +50,9 @@ const RULES = [
   ['pre', (_, node) => `\n${fenced(node.textContent, node.lang)}\n`],
   ['h1 h2 h3 h4 h5 h6', (content, node) => `\n\n${'#'.repeat(Math.max(2, node.localName[1]))} ${content.trim().replace(/\n+/g, ' ')}\n`],
   // Google Docs puts a nested list beside its item.
-  ['ul ol', (content, node) => onOwnLines(node.parentElement.matches('ul, ol') ? content.replace(/^(?=.)/gm, '    ') : content)],
+  ['ul ol', (content, node) => onOwnLines(node.parentElement.matches('ul, ol') ? content.replace(/^(?=.)/gm, '    ') : content)], // not translated: tags
   ['li', item],
-  ['td th caption', (content, node) => {
+  ['td th caption', (content, node) => { // not translated: tags
     cellMarkup.set(node, content.replaceAll(BLANK_LINE, ''));
     return '';
   }],

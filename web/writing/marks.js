@@ -5,6 +5,7 @@ import { toStored } from '../markup/typed.js';
 import { actions } from '../store/actions.js';
 import { follow, watch } from '../store/effects.js';
 import { slices, tab } from '../store/state.js';
+import { t } from '../languages/translate.js';
 
 const { preferences } = slices;
 const chosen = () => actions.get('marks', '')?.args.marks ?? preferences.get('web.marks');
@@ -20,7 +21,7 @@ export function startMarks({ attention }) {
   follow(() => button.setAttribute('aria-pressed', String(hasSlackMarks())));
   button.addEventListener('click', () => {
     const marks = hasSlackMarks() ? 'markdown' : 'slack';
-    if (attention.isOn) attention.attempt('The setting was not stored', () => actions.submit('marks', '', { marks }));
+    if (attention.isOn) attention.attempt(t('The setting was not stored'), () => actions.submit('marks', '', { marks }));
     else memory.marks = marks;
   });
   // See askForMarks() in first_visit.js.

@@ -13,7 +13,7 @@ import { fenced, linked } from './literal.js';
 const HTML_MAX = 2000000; // UTF-16 units
 const TEXT_MAX = 65536;
 const LINES_MAX = 500; // some browsers insert them one by one
-const FORMATTING = 'a, strong, em, s, code, pre, li, td, th, blockquote, h1, h2, h3, h4, h5, h6';
+const FORMATTING = 'a, strong, em, s, code, pre, li, td, th, blockquote, h1, h2, h3, h4, h5, h6'; // not translated: a selector
 const BLOCK = /^(?:```|\| |> |#+ |- |\d+[.)] )/;
 
 /** @param {string} text */

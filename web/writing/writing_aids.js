@@ -11,6 +11,7 @@ import { slices, tab } from '../store/state.js';
 import { isInFence } from './lines.js';
 import { hasSlackMarks } from './marks.js';
 import { convertedPaste } from './paste.js';
+import { t } from '../languages/translate.js';
 
 /**
  * @typedef {object} Box
@@ -45,9 +46,9 @@ function replaceAtOnce(field, replacement) {
 
 export class WritingAids {
   #box;
-  #text = make('div', { class: 'text', dir: 'auto', role: 'region', 'aria-label': 'Preview', tabindex: '0', hidden: '' });
+  #text = make('div', { class: 'text', dir: 'auto', role: 'region', 'aria-label': t('Preview|noun'), tabindex: '0', hidden: '' });
   #title = make('span', { role: 'status' });
-  #plainButton = button('Paste as plain text', () => this.#pastePlain(), 'text-button');
+  #plainButton = button(t('Paste as plain text'), () => this.#pastePlain(), 'text-button');
   #element = make('div', { class: 'compose-preview', hidden: '' }, make('p', {}, this.#title, this.#plainButton), this.#text);
   /** @type {{value: string, undo: import('../lib/replacement.js').Replacement} | null} */
   #pasted = null;
@@ -157,7 +158,7 @@ export class WritingAids {
     this.#plainButton.hidden = this.#pasted?.value !== field.value;
     const isOpen = isInFence({ value: field.value, selectionStart: Infinity, selectionEnd: Infinity });
     this.#element.hidden = !differs && !isOpen && this.#plainButton.hidden;
-    setText(this.#title, isOpen ? 'Enter starts a new line until you close the code block.' : differs ? 'Preview' : '');
+    setText(this.#title, isOpen ? t('Enter starts a new line until you close the code block.') : differs ? t('Preview|noun') : '');
     if (field.selectionEnd < field.value.length || text === this.#drawn) return;
     this.#drawn = text;
     field.scrollTop = field.scrollHeight; // the preview has taken some of its height
