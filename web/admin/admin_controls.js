@@ -17,8 +17,8 @@ export class AdminControls {
   /** @param {Omit<import('./admin_account.js').Admin, 'allRoles' | 'ownUserId' | 'allows'>} parts */
   constructor(parts) {
     this.#parts = parts;
-    document.getElementById('admin-button')?.addEventListener('click', () => this.#show(parts.health.sign ? 'Servers' : 'People'));
-    for (const id of INVITE_BUTTONS) document.getElementById(id)?.addEventListener('click', () => this.#show('Invite'));
+    document.getElementById('admin-button')?.addEventListener('click', () => this.#show(parts.health.sign ? 'servers-tab' : 'people-tab'));
+    for (const id of INVITE_BUTTONS) document.getElementById(id)?.addEventListener('click', () => this.#show('invite-tab'));
     watch(() => [session.identity, session.hello], () => this.#offer());
   }
 
@@ -31,7 +31,7 @@ export class AdminControls {
   /** @param {string} first */
   async #show(first) {
     // Just after a load on a slow network, the form would lack the addresses.
-    if (first === 'Invite' && !mail.isKnown) await mail.refresh(this.#parts.client);
+    if (first === 'invite-tab' && !mail.isKnown) await mail.refresh(this.#parts.client);
     withAdminDialog(({ openAdminDialog }) => {
       const { allRoles, subject: ownUserId } = this.#parts.login;
       if (!this.#area?.dialog.open) this.#area = openAdminDialog({ ...this.#parts, allRoles, ownUserId, allows: this.#allows }, first);

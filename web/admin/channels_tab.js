@@ -5,7 +5,7 @@ import { labelOf, signOf } from '../people/channel_names.js';
 import { channelPage, findChannel, nameOfChannel } from '../people/channel_pages.js';
 import { channelRowContent } from '../people/channel_picker.js';
 import { make } from '../lib/dom.js';
-import { byteCount, plural } from '../lib/format.js';
+import { byteCount } from '../lib/format.js';
 import { CALL_OPTIONS, button, form } from '../lib/forms.js';
 import { openMakePrivate } from '../make_private/make_private_dialog.js';
 import { plainText } from '../markup/markdown.js';
@@ -17,6 +17,7 @@ import { policyText, restrictedRules } from '../policy/rules.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { restoreChannel, trashChannel } from '../trash/trash.js';
 import { trashList } from '../trash/trash_list.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('./admin_account.js').Admin} Admin */
 /** @typedef {import('../raftogram.js').Channel} Channel */
@@ -26,13 +27,13 @@ import { trashList } from '../trash/trash_list.js';
  * @property {(text: string, undo?: () => Promise<unknown>) => Promise<void>} finish returns to the list
  */
 
-/** @type {Record<string, (channel: Channel) => unknown>} each is a filter and a tag */
+/** @type {Record<string, {tag: string, holds: (channel: Channel) => unknown}>} each is a filter and a tag */
 const STATES = {
-  Default: ({ isDefault }) => isDefault,
-  Private: ({ isPrivate }) => isPrivate,
-  Restricted: (channel) => restrictedRules(channel).length > 0,
-  Guests: ({ hasGuests }) => hasGuests,
-  Archived: ({ isArchived }) => isArchived,
+  Default: { tag: t('default|channel'), holds: ({ isDefault }) => isDefault },
+  Private: { tag: t('private|channel'), holds: ({ isPrivate }) => isPrivate },
+  Restricted: { tag: t('restricted|channel'), holds: (channel) => restrictedRules(channel).length > 0 },
+  Guests: { tag: t('guests|tag of a channel'), holds: ({ hasGuests }) => hasGuests },
+  Archived: { tag: t('archived|channel'), holds: ({ isArchived }) => isArchived },
 };
 
 /** @param {Channel} channel */
@@ -40,7 +41,7 @@ const labelOfChannel = (channel) => labelOf({ name: nameOfChannel(channel), isPr
 
 /** @param {Channel} channel */
 const factsOf = ({ joinedCount = 0, storedBytes, formerId }) =>
-  [plural(joinedCount, 'member'), byteCount(Number(storedBytes)), ...formerId ? [`formerly #${withoutControls(formerId)}`] : []];
+  [tn('{count} member', '{count} members', joinedCount), byteCount(Number(storedBytes)), ...formerId ? [t('formerly {channel}', { channel: `#${withoutControls(formerId)}` })] : []];
 
 /**
  * A section with its one button at the side.
@@ -70,29 +71,29 @@ function managingSections({ client, login }, channel, { redraw, finish }) {
   const setDefault = async () => reload((await client.call('SetChannelDefault', { channelId, isDefault: !isDefault }, CALL_OPTIONS)).channel, 'admin-default');
   const archive = async () => reload((await client.call('ArchiveChannel', { channelId, isArchived: !isArchived }, CALL_OPTIONS)).channel, 'admin-archive');
   const restrict = async () => openPolicy({ client, channel, onDone: (changed) => reload(changed, 'admin-policy') });
-  const makePrivate = () => openMakePrivate({ client, channel, onDone: () => finish(`${label} is now private.`) });
+  const makePrivate = () => openMakePrivate({ client, channel, onDone: () => finish(t('{channel} is now private.', { channel: label })) });
   const undoTrash = async () => {
     await restoreChannel(client, channelId);
-    await finish(`${label} is back.${isDefault ? ' It is no longer a default channel.' : ''}`);
+    await finish(isDefault ? t('{channel} is back. It is no longer a default channel.', { channel: label }) : t('{channel} is back.', { channel: label }));
   };
   const trash = async () => {
     const outcome = await trashChannel(client, { channelId, label });
-    if (outcome === 'trashed') await finish(`${label} is in the trash.`, undoTrash);
-    if (outcome === 'deleted') await finish(`${label} is deleted.`);
+    if (outcome === 'trashed') await finish(t('{channel} is in the trash.', { channel: label }), undoTrash);
+    if (outcome === 'deleted') await finish(t('{channel} is deleted.', { channel: label }));
   };
   const maySetDefault = !isPrivate && login.manages(channel) && (isDefault || !isArchived);
   const sections = [
-    permits(channel, 'set_policy') && setting('Posting', policyText(channel) || 'Everybody in it can post.', control('admin-policy', 'Choose who can post…', restrict)),
-    maySetDefault && setting('Default channel', isDefault ? 'New accounts join it, except guests.' : 'New accounts join the default channels. This is not one.',
-      control('admin-default', isDefault ? 'Remove from the defaults' : 'Make it a default', setDefault)),
-    permits(channel, 'make_private') ? setting('Privacy', 'It is public. Making it private cannot be undone.', control('admin-private', 'Make private…', makePrivate))
-      : maySetDefault && isDefault && setting('Privacy', 'A default channel cannot be made private.', null),
-    permits(channel, 'archive') && setting('Archive',
-      isArchived ? 'It is archived: people can read and search it, but not write.' : 'An archived channel can be read and searched, but nobody can write in it.',
-      control('admin-archive', isArchived ? 'Unarchive' : 'Archive', archive)),
-    permits(channel, 'trash') && setting('Delete', 'It moves to the trash, from where it can be restored for a while.', control('admin-trash', 'Delete…', trash, 'is-warning')),
+    permits(channel, 'set_policy') && setting(t('Posting'), policyText(channel) || t('Everybody in it can post.'), control('admin-policy', t('Choose who can post…'), restrict)),
+    maySetDefault && setting(t('Default channel'), isDefault ? t('New accounts join it, except guests.') : t('New accounts join the default channels. This is not one.'),
+      control('admin-default', isDefault ? t('Remove from the defaults') : t('Make it a default'), setDefault)),
+    permits(channel, 'make_private') ? setting(t('Privacy'), t('It is public. Making it private cannot be undone.'), control('admin-private', t('Make private…'), makePrivate))
+      : maySetDefault && isDefault && setting(t('Privacy'), t('A default channel cannot be made private.'), null),
+    permits(channel, 'archive') && setting(t('Archive|verb'),
+      isArchived ? t('It is archived: people can read and search it, but not write.') : t('An archived channel can be read and searched, but nobody can write in it.'),
+      control('admin-archive', isArchived ? t('Unarchive') : t('Archive|verb'), archive)),
+    permits(channel, 'trash') && setting(t('Delete'), t('It moves to the trash, from where it can be restored for a while.'), control('admin-trash', t('Delete…'), trash, 'is-warning')),
   ].flatMap((element) => element || []);
-  return sections.length > 0 ? sections : [section('Settings', 'Your roles do not let you manage this channel.')];
+  return sections.length > 0 ? sections : [section(t('Settings'), t('Your roles do not let you manage this channel.'))];
 }
 
 /**
@@ -101,7 +102,9 @@ function managingSections({ client, login }, channel, { redraw, finish }) {
  */
 export function channelsTab(admin, show) {
   const outcome = new Outcome();
-  const choice = filterChoice('channel-filter', ['All', ...Object.keys(STATES)]);
+  const choice = filterChoice('channel-filter', {
+    All: t('All|channels'), Default: t('Default|channels'), Private: t('Private|channels'), Restricted: t('Restricted|channels'), Guests: t('Guests'), Archived: t('Archived|channels'),
+  });
   /** @type {View['finish']} */
   const finish = async (text, undo) => {
     await list.reload();
@@ -115,7 +118,7 @@ export function channelsTab(admin, show) {
       show([overview]);
       list.focus(channelId, channel);
     }, signOf(channel, ''), make('bdi', {}, nameOfChannel(channel)), [...factsOf(channel), withoutControls(plainText(topic))].filter(Boolean).join(' · '));
-    const open = button('Open', () => {
+    const open = button(t('Open|verb'), () => {
       open.closest('dialog')?.close();
       admin.goTo(channelId);
     });
@@ -125,18 +128,18 @@ export function channelsTab(admin, show) {
   };
   /** @param {Channel} channel */
   const rowOf = (channel) => {
-    const tags = Object.keys(STATES).filter((state) => STATES[state](channel)).map((state) => make('span', { class: 'tag' }, state.toLowerCase()));
+    const tags = Object.values(STATES).filter(({ holds }) => holds(channel)).map(({ tag }) => make('span', { class: 'tag' }, tag));
     const row = button('', () => showChannel(channel, ''), 'row-button');
     row.append(...channelRowContent(channel, ...factsOf(channel)), make('span', { class: 'tags' }, ...tags));
     return make('li', { 'data-key': channel.channelId }, row);
   };
   const list = new PagedList({
     id: 'admin-channels',
-    load: (cursor, text) => channelPage(admin.client, cursor, text, (channel) => Boolean(STATES[choice.read()]?.(channel) ?? choice.read() === 'All')),
+    load: (cursor, text) => channelPage(admin.client, cursor, text, (channel) => Boolean(STATES[choice.read()]?.holds(channel) ?? choice.read() === 'All')),
     rowOf,
-    noun: 'channel',
-    emptyText: () => 'No channel found.',
-    search: { label: 'Search channels', placeholder: 'Search by name or topic' },
+    countText: (count, isPartial) => (isPartial ? tn('The first {count} channel', 'The first {count} channels', count) : tn('{count} channel', '{count} channels', count)),
+    emptyText: () => t('No channel found.'),
+    search: { label: t('Search channels'), placeholder: t('Search by name or topic') },
     filter: choice.element,
   });
   const overview = make('div', {}, outcome.element, list.element);
@@ -145,6 +148,6 @@ export function channelsTab(admin, show) {
 
 /** @param {Admin} admin */
 export const trashTab = (admin) => [
-  section('Trash', 'Nobody sees these channels. Restoring one brings back its messages, files, members and webhooks.',
+  section(t('Trash'), t('Nobody sees these channels. Restoring one brings back its messages, files, members and webhooks.'),
     trashList({ client: admin.client, mayDelete: (channel) => admin.login.manages(channel) })),
 ];

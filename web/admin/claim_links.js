@@ -1,19 +1,19 @@
 // Creates a link for each person of a list who has never logged in.
 import { openDialog } from '../lib/dialog.js';
 import { make, setText } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
 import { CALL_OPTIONS, button, describe, field, form, input, select } from '../lib/forms.js';
 import { inviteLink } from '../accounts/invite_link.js';
 import { linkTable } from './link_table.js';
 import { peoplePage } from '../people/people_search.js';
 import { DAY_MS } from '../lib/times.js';
 import { held } from '../lib/held_calls.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').User & {link: string}} Row */
 
 const CALLS_AT_ONCE = 10;
-const TOO_MANY = 'An admin can have 1,000 open invites. Go on when these are used or have expired, or let another admin go on.';
+const TOO_MANY = t('An admin can have 1,000 open invites. Go on when these are used or have expired, or let another admin go on.');
 
 /**
  * Yields the links in the order of the ids, without a gap, so that another run can begin after the last.
@@ -40,17 +40,17 @@ async function* createLinks(client, { text, after, ttlMs }) {
 
 /** @param {Row[]} rows */
 function tableToCopy(rows) {
-  const table = make('textarea', { id: 'claim-table', readonly: '', rows: '6', wrap: 'off', spellcheck: 'false' }, linkTable(rows));
+  const table = make('textarea', { id: 'claim-table', readonly: '', rows: '6', wrap: 'off', dir: 'ltr', spellcheck: 'false' }, linkTable(rows));
   table.addEventListener('focus', () => table.select());
-  const copy = button('Copy the table', async () => {
+  const copy = button(t('Copy the table'), async () => {
     try {
       await navigator.clipboard.writeText(table.value);
-      setText(copy, 'Copied');
+      setText(copy, t('Copied'));
     } catch {
       table.focus(); // the user copies the selection
     }
   });
-  return make('div', { class: 'secret' }, field(plural(rows.length, 'link'), table, 'Paste them into a spreadsheet now. They are not shown again.'), copy);
+  return make('div', { class: 'secret' }, field(tn('{count} link', '{count} links', rows.length), table, t('Paste them into a spreadsheet now. They are not shown again.')), copy);
 }
 
 /**
@@ -58,8 +58,8 @@ function tableToCopy(rows) {
  * @param {string} text what the list was searched for
  */
 export function openClaimLinks(client, text) {
-  const lifetime = select('claim-lifetime', [['14 days', 14 * DAY_MS], ['7 days', 7 * DAY_MS], ['30 days', 30 * DAY_MS]]);
-  const after = input('claim-after', { autocomplete: 'off', autocapitalize: 'none' });
+  const lifetime = select('claim-lifetime', [14, 7, 30].map((days) => [tn('{count} day', '{count} days', days), days * DAY_MS]));
+  const after = input('claim-after', { autocomplete: 'off', autocapitalize: 'none', dir: 'ltr' });
   const progress = make('p', { class: 'part-note' });
   const action = async () => {
     /** @type {Row[]} */
@@ -68,21 +68,22 @@ export function openClaimLinks(client, text) {
     try {
       for await (const row of createLinks(client, { text, after: after.value.trim().replace(/^@/, ''), ttlMs: lifetime.value })) {
         if (!dialog.open) return;
-        setText(progress, `${plural(rows.push(row), 'link')} so far. Keep this dialog open.`);
+        setText(progress, tn('{count} link so far. Keep this dialog open.', '{count} links so far. Keep this dialog open.', rows.push(row)));
       }
     } catch (/** @type {any} */ error) {
       problem = error.reason === 'TOO_MANY_TOKENS' ? TOO_MANY : describe(error);
     }
     setText(progress, '');
-    if (rows.length === 0) throw new Error(problem || 'Nobody in this list is waiting for a link.');
+    if (rows.length === 0) throw new Error(problem || t('Nobody in this list is waiting for a link.'));
     asking.replaceWith(tableToCopy(rows),
-      problem ? make('p', { class: 'part-news', role: 'alert' }, `These are not all: the next run should begin after ${rows.at(-1)?.userId}. ${problem}`) : '');
+      problem ? make('p', { class: 'part-news', role: 'alert' }, `${t('These are not all: the next run should begin after {username}.', { username: rows.at(-1)?.userId })} ${problem}`) : '');
     /** @type {HTMLElement | null} */ (dialog.querySelector('.secret button'))?.focus();
   };
-  const asking = form({ id: 'claim-form', submit: 'Create links', action },
-    field('Expire after', lifetime), field('Begin after the username', after, 'optional, to continue an earlier run'), progress);
-  const who = text ? `each unclaimed account that matches “${text}”` : 'each unclaimed account';
-  const dialog = openDialog('claim-dialog', 'Create claim links', make('p', { class: 'part-note' },
-    `One link for ${who}, unless it is disabled. Whoever opens a link gets that account and its private conversations, so send each person only their own.`), asking);
+  const asking = form({ id: 'claim-form', submit: t('Create links'), action },
+    field(t('Expire after'), lifetime), field(t('Begin after the username'), after, t('optional, to continue an earlier run')), progress);
+  const note = text
+    ? t('One link for each unclaimed account that matches “{text}”, unless it is disabled. Whoever opens a link gets that account and its private conversations, so send each person only their own.', { text })
+    : t('One link for each unclaimed account, unless it is disabled. Whoever opens a link gets that account and its private conversations, so send each person only their own.');
+  const dialog = openDialog('claim-dialog', t('Create claim links'), make('p', { class: 'part-note' }, note), asking);
   lifetime.focus();
 }

@@ -3,7 +3,6 @@ import { withoutControls } from '../lib/bidi.js';
 import { confirmed } from '../lib/confirm.js';
 import { directory } from '../people/directory.js';
 import { make, setText } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
 import { CALL_OPTIONS, button, describe, field, secret } from '../lib/forms.js';
 import { nameElement, nameText } from '../people/names.js';
 import { askAndDo } from '../lib/question.js';
@@ -11,6 +10,7 @@ import { section } from '../lib/tabbed_dialog.js';
 import { timeText } from '../lib/times.js';
 import { whenConnected } from '../lib/connection.js';
 import { held } from '../lib/held_calls.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Methods['ListHandovers'][1]} Listing */
@@ -18,12 +18,12 @@ import { held } from '../lib/held_calls.js';
 /** @typedef {Listing['botTokens'][number]} BotToken */
 
 const MEMBERS_MAX = 1000; // offered as a new owner, besides the member of longest standing
-const MORE = 'There are more, which appear as you hand these over.';
+const MORE = t('There are more, which appear as you hand these over.');
 
 /** @param {string} id */
 function listPart(id) {
   const list = make('ul', { class: 'rows' });
-  const status = make('p', { class: 'part-note', role: 'status' }, 'Loading…');
+  const status = make('p', { class: 'part-note', role: 'status' }, t('Loading…'));
   return { list, status, element: make('div', { id, class: 'token-list', tabindex: '-1' }, list, status) };
 }
 
@@ -34,7 +34,7 @@ function listPart(id) {
  */
 function rowButton(label, what, action, look = '') {
   const element = button(label, action, `button ${look}`);
-  element.setAttribute('aria-label', `${label}: ${what}`);
+  element.setAttribute('aria-label', t('{action}: {name}', { action: label, name: what }));
   return element;
 }
 
@@ -44,11 +44,11 @@ export class Handovers {
   #channels = listPart('leaver-channels');
   #tokens = listPart('leaver-tokens');
   #secrets = make('div'); // they outlast the rows
-  tokenSection = section('Bots’ tokens that they created', 'These keep working, and the person may have a copy. Give the program a new token, then revoke the old one.',
+  tokenSection = section(t('Bots’ tokens that they created'), t('These keep working, and the person may have a copy. Give the program a new token, then revoke the old one.'),
     this.#tokens.element, this.#secrets);
 
   /** @type {HTMLElement[]} */
-  sections = [section('Private channels that they own', '', this.#channels.element), this.tokenSection];
+  sections = [section(t('Private channels that they own'), '', this.#channels.element), this.tokenSection];
 
   /**
    * @param {Client} client
@@ -63,13 +63,13 @@ export class Handovers {
   async #load() {
     try {
       const { channels, hiddenChannelCount, botTokens, hasMore } = await whenConnected(this.#channels.status, () => this.#client.call('ListHandovers', { userId: this.#userId }, CALL_OPTIONS));
-      const hidden = hiddenChannelCount > 0 ? `${plural(hiddenChannelCount, 'channel needs', 'channels need')} an admin with the permission to manage conversations.` : '';
+      const hidden = hiddenChannelCount > 0 ? tn('{count} channel needs an admin with the permission to manage conversations.', '{count} channels need an admin with the permission to manage conversations.', hiddenChannelCount) : '';
       this.#channels.list.replaceChildren(...channels.map((channel) => this.#channelRow(channel)));
-      setText(this.#channels.status, hidden || (channels.length === 0 ? 'No channels.' : hasMore ? MORE : ''));
+      setText(this.#channels.status, hidden || (channels.length === 0 ? t('No channels.') : hasMore ? MORE : ''));
       this.#tokens.list.replaceChildren(...botTokens.map((token) => this.#tokenRow(token)));
-      setText(this.#tokens.status, botTokens.length === 0 ? 'No tokens.' : hasMore ? MORE : '');
+      setText(this.#tokens.status, botTokens.length === 0 ? t('No tokens.') : hasMore ? MORE : '');
     } catch (error) {
-      for (const { status } of [this.#channels, this.#tokens]) setText(status, `The list could not be loaded. ${describe(error)}`);
+      for (const { status } of [this.#channels, this.#tokens]) setText(status, `${t('The list could not be loaded.')} ${describe(error)}`);
     }
   }
 
@@ -90,11 +90,11 @@ export class Handovers {
 
   /** @param {OwnedChannel} channel */
   #channelRow(channel) {
-    const name = withoutControls(channel.name) || 'Unnamed channel';
+    const name = withoutControls(channel.name) || t('Unnamed channel');
     return make('li', {},
-      make('div', { class: 'row-text' }, make('bdi', {}, name), make('small', {}, plural(channel.memberCount, 'member'))),
-      channel.successorId ? rowButton('Hand over', name, () => this.#attempt(this.#channels, () => this.#handOver(channel, name)))
-        : make('span', { class: 'tag' }, 'No other enabled member'));
+      make('div', { class: 'row-text' }, make('bdi', {}, name), make('small', {}, tn('{count} member', '{count} members', channel.memberCount))),
+      channel.successorId ? rowButton(t('Hand over'), name, () => this.#attempt(this.#channels, () => this.#handOver(channel, name)))
+        : make('span', { class: 'tag' }, t('No other enabled member')));
   }
 
   /**
@@ -109,35 +109,35 @@ export class Handovers {
       ...userIds.filter((userId) => !directory.account(userId)?.isDisabled).map((userId) => make('option', { value: userId }, nameText(userId))));
     await askAndDo({
       id: 'handover',
-      title: `Hand over ${name}`,
-      text: 'The owner can remove members and messages, and delete the channel. The former owner’s webhooks pause until the new one adopts them. The member who has been there longest is listed first.',
-      submit: 'Make owner',
+      title: t('Hand over {channel}', { channel: name }),
+      text: t('The owner can remove members and messages, and delete the channel. The former owner’s webhooks pause until the new one adopts them. The member who has been there longest is listed first.'),
+      submit: t('Make owner'),
       action: () => this.#client.call('SetChannelOwner', { channelId, userId: owner.value }, CALL_OPTIONS),
-    }, field('New owner', owner));
+    }, field(t('New owner'), owner));
   }
 
   /** @param {BotToken} botToken */
   #tokenRow(botToken) {
     const { botId, token, isCreatorKnown } = botToken;
-    const name = withoutControls(token.name) || 'Unnamed token';
-    const what = `${name} of ${botId}`;
+    const name = withoutControls(token.name) || t('Unnamed token');
+    const what = t('{token} of {bot}', { token: name, bot: botId });
+    const time = timeText(token.createdUnixMs);
     return make('li', {},
       make('div', { class: 'row-text' }, make('bdi', {}, name), nameElement(botId),
-        make('small', {}, `Created ${timeText(token.createdUnixMs)}${isCreatorKnown ? '' : ', perhaps by somebody else'}`)),
-      rowButton('New token', what, () => this.#renew(botToken, what)),
-      rowButton('Revoke', what, () => this.#attempt(this.#tokens, () => this.#revoke(botToken, what)), 'is-warning'));
+        make('small', {}, isCreatorKnown ? t('Created {time}', { time }) : t('Created {time}, perhaps by somebody else', { time }))),
+      rowButton(t('New token'), what, () => this.#renew(botToken)),
+      rowButton(t('Revoke'), what, () => this.#attempt(this.#tokens, () => this.#revoke(botToken, what)), 'is-warning'));
   }
 
   /**
    * Creates a token with the same name and lifetime.
    * @param {BotToken} botToken
-   * @param {string} what
    */
-  async #renew({ botId, token: { name, createdUnixMs, expiresUnixMs } }, what) {
+  async #renew({ botId, token: { name, createdUnixMs, expiresUnixMs } }) {
     const ttlMs = Math.max(0, Number(expiresUnixMs) - Number(createdUnixMs));
     try {
       const { token, tokenId } = await this.#client.call('CreateToken', { userId: botId, name, ttlMs }, CALL_OPTIONS);
-      const shown = secret(`new-token-${tokenId}`, `New token for ${what}`, token, 'Copy it now. It is not shown again.');
+      const shown = secret(`new-token-${tokenId}`, t('New token for {token} of {bot}', { token: withoutControls(name) || t('Unnamed token'), bot: botId }), token, t('Copy it now. It is not shown again.'));
       this.#secrets.append(shown);
       shown.querySelector('input')?.focus();
     } catch (error) {
@@ -150,7 +150,7 @@ export class Handovers {
    * @param {string} what
    */
   async #revoke({ token: { tokenId } }, what) {
-    if (!await confirmed({ title: 'Revoke this token?', quote: what, text: 'Programs that use it stop working at once.', action: 'Revoke' })) return;
+    if (!await confirmed({ title: t('Revoke this token?'), quote: what, text: t('Programs that use it stop working at once.'), action: t('Revoke') })) return;
     await this.#client.call('RevokeToken', { tokenId }, CALL_OPTIONS).catch((error) => { if (error.reason !== 'TOKEN_NOT_FOUND') throw error; });
   }
 }

@@ -4,7 +4,6 @@ import { ChannelPicker } from '../people/channel_picker.js';
 import { directory } from '../people/directory.js';
 import { make, setText } from '../lib/dom.js';
 import { endDateField } from '../guests/end_date.js';
-import { plural } from '../lib/format.js';
 import { CALL_OPTIONS, field, form, secret, select } from '../lib/forms.js';
 import { CHANNELS_AT_ONCE_MAX } from '../guests/guest_account.js';
 import { InviteAddresses } from '../mail/invite_addresses.js';
@@ -14,6 +13,7 @@ import { section } from '../lib/tabbed_dialog.js';
 import { DAY_MS, timeText } from '../lib/times.js';
 import { TokenList } from '../accounts/token_list.js';
 import { held } from '../lib/held_calls.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('./admin_account.js').Admin} Admin */
 
@@ -23,7 +23,7 @@ import { held } from '../lib/held_calls.js';
  */
 async function requireGuests(client) {
   const { user } = await held('CreateInvite', () => client.call('WhoAmI', {}, CALL_OPTIONS));
-  if (user.isGuest === undefined) throw new Error('Guests and invites with channels work once the server is upgraded.');
+  if (user.isGuest === undefined) throw new Error(t('Guests and invites with channels work once the server is upgraded.'));
 }
 
 /**
@@ -42,18 +42,18 @@ export function inviteTab(admin) {
   const { client, allRoles, ownUserId } = admin;
   const list = new TokenList(client, 'INVITE');
   const roles = newRoleChoice(allRoles, 'member');
-  const uses = select('invite-uses', [1, 5, 25, 100].map((count) => [plural(count, 'person', 'people'), count]));
-  const lifetime = select('invite-lifetime', [['7 days', 7 * DAY_MS], ['1 day', DAY_MS], ['30 days', 30 * DAY_MS]]);
-  const colleagues = kindOf('invite-colleagues', 'Colleagues', 'What their roles allow');
-  const guests = kindOf('invite-guests', 'Guests', 'Only the channels that you choose');
-  const kinds = make('fieldset', { class: 'choices' }, make('legend', {}, 'Who'), make('div', { class: 'field-pair' }, colleagues.element, guests.element));
+  const uses = select('invite-uses', [1, 5, 25, 100].map((count) => [tn('{count} person', '{count} people', count), count]));
+  const lifetime = select('invite-lifetime', [7, 1, 30].map((days) => [tn('{count} day', '{count} days', days), days * DAY_MS]));
+  const colleagues = kindOf('invite-colleagues', t('Colleagues'), t('What their roles allow'));
+  const guests = kindOf('invite-guests', t('Guests'), t('Only the channels that you choose'));
+  const kinds = make('fieldset', { class: 'choices' }, make('legend', {}, t('Who')), make('div', { class: 'field-pair' }, colleagues.element, guests.element));
   const end = endDateField('invite-last-day');
   const picker = new ChannelPicker({ client, max: CHANNELS_AT_ONCE_MAX, isOffered: ({ channelId, isPrivate }) => !isPrivate || admin.isMemberOf(channelId) });
   const summary = make('summary');
   const channels = make('details', { id: 'invite-channels', class: 'disclosure' }, summary, picker.element);
   const followKind = () => {
     const isGuest = guests.radio.checked;
-    setText(summary, isGuest ? 'Their channels' : 'Channels to start in, beside the defaults');
+    setText(summary, isGuest ? t('Their channels') : t('Channels to start in, beside the defaults'));
     roles.element.hidden = isGuest;
     end.element.hidden = !isGuest;
     end.control.disabled = !isGuest; // a hidden field must not fail the form's validation
@@ -67,34 +67,35 @@ export function inviteTab(admin) {
   const action = async () => {
     const isGuest = guests.radio.checked;
     const { channelIds } = picker;
-    if (isGuest && channelIds.length === 0) throw new Error('Choose a channel. A guest without one sees nothing.');
-    if (!isGuest && roles.read().length === 0) throw new Error('Choose a role. An account without one can do nothing.');
+    if (isGuest && channelIds.length === 0) throw new Error(t('Choose a channel. A guest without one sees nothing.'));
+    if (!isGuest && roles.read().length === 0) throw new Error(t('Choose a role. An account without one can do nothing.'));
     if (channelIds.length > 0) await requireGuests(client);
     const kind = isGuest ? { isGuest, guestUntilUnixMs: end.read() } : { roles: roles.read() };
     const settings = { ...kind, ...channelIds.length > 0 && { channelIds }, ttlMs: lifetime.value };
     if (addresses?.isUsed) return addresses.send(settings).finally(() => list.load());
     const { code, expiresUnixMs } = await client.call('CreateInvite', { ...settings, maxUses: Number(uses.value) }, CALL_OPTIONS);
     list.load();
-    return secret('invite-link', isGuest ? 'Invite link for guests' : 'Invite link', inviteLink({ code, userId: '' }, client.hello?.publicUrl),
-      `Copy it now. It works until ${timeText(expiresUnixMs)}.`);
+    return secret('invite-link', isGuest ? t('Invite link for guests') : t('Invite link'), inviteLink({ code, userId: '' }, client.hello?.publicUrl),
+      t('Copy it now. It works until {time}.', { time: timeText(expiresUnixMs) }));
   };
-  const usesField = field('Valid for', uses);
+  const usesField = field(t('Valid for|a number of people'), uses);
   const followAddresses = () => {
     usesField.hidden = addresses?.isUsed === true;
-    setText(asking.querySelector('[type=submit]'), addresses?.isUsed ? `Send ${addresses.count > 0 ? plural(addresses.count, 'invite') : 'invites'}` : 'Create invite link');
+    setText(asking.querySelector('[type=submit]'), !addresses?.isUsed ? t('Create invite link')
+      : addresses.count > 0 ? tn('Send {count} invite', 'Send {count} invites', addresses.count) : t('Send invites'));
   };
   /** @type {InviteAddresses | null} */
   const addresses = mail.isOn ? new InviteAddresses(client, followAddresses) : null;
   kinds.addEventListener('change', () => addresses?.setKind(guests.radio.checked));
   /** @type {HTMLFormElement} */
-  const asking = form({ id: 'new-invite-form', submit: 'Create invite link', action }, addresses?.element ?? null, kinds,
-    make('div', { class: 'field-pair' }, usesField, field('Expires after', lifetime)), roles.element, end.element, channels);
+  const asking = form({ id: 'new-invite-form', submit: t('Create invite link'), action }, addresses?.element ?? null, kinds,
+    make('div', { class: 'field-pair' }, usesField, field(t('Expires after'), lifetime)), roles.element, end.element, channels);
   if (addresses?.restore()) {
     guests.radio.checked = true;
     kinds.dispatchEvent(new Event('change'));
   }
   return [
-    section('Invite people', addresses ? 'Whoever opens an invite can create an account.' : 'Whoever opens the link can create an account, so send it privately.', asking),
-    section('Your open invites', '', list.element),
+    section(t('Invite people'), addresses ? t('Whoever opens an invite can create an account.') : t('Whoever opens the link can create an account, so send it privately.'), asking),
+    section(t('Your open invites'), '', list.element),
   ];
 }

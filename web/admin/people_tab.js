@@ -8,6 +8,7 @@ import { mail } from '../mail/mail.js';
 import { filterChoice } from '../lib/paged_list.js';
 import { PeopleSearch } from '../people/people_search.js';
 import { dateText } from '../lib/times.js';
+import { t } from '../languages/translate.js';
 
 /** @type {Record<string, import('../people/people_search.js').Filter>} */
 const FILTERS = { Everybody: 'EVERYBODY', Guests: 'GUESTS', Unclaimed: 'UNCLAIMED', Disabled: 'DISABLED' };
@@ -18,9 +19,9 @@ const FILTERS = { Everybody: 'EVERYBODY', Guests: 'GUESTS', Unclaimed: 'UNCLAIME
  */
 function tagsOf({ roles, isDisabled, isGuest, isUnclaimed, hasSecondFactor, guestUntilUnixMs = '0' }, isOfUnclaimed) {
   if (isDisabled) return [];
-  const end = Number(guestUntilUnixMs) > 0 ? [`until ${dateText(guestUntilUnixMs)}`] : [];
-  const waiting = isUnclaimed && !isOfUnclaimed ? [make('span', { class: 'tag is-waiting' }, 'unclaimed')] : [];
-  const factor = hasSecondFactor ? [make('span', { class: 'tag is-good' }, 'second factor')] : [];
+  const end = Number(guestUntilUnixMs) > 0 ? [t('until {date}', { date: dateText(guestUntilUnixMs) })] : [];
+  const waiting = isUnclaimed && !isOfUnclaimed ? [make('span', { class: 'tag is-waiting' }, t('unclaimed|account'))] : [];
+  const factor = hasSecondFactor ? [make('span', { class: 'tag is-good' }, t('second factor'))] : [];
   return [...waiting, ...factor, ...(isGuest ? end : roles).map((tag) => make('span', { class: 'tag' }, tag))];
 }
 
@@ -29,12 +30,12 @@ function tagsOf({ roles, isDisabled, isGuest, isUnclaimed, hasSecondFactor, gues
  * @param {import('./admin_account.js').Show} show
  */
 export function peopleTab(admin, show) {
-  const choice = filterChoice('people-filter', Object.keys(FILTERS));
+  const choice = filterChoice('people-filter', { Everybody: t('Everybody'), Guests: t('Guests'), Unclaimed: t('Unclaimed|accounts'), Disabled: t('Disabled|accounts') });
   const read = () => FILTERS[choice.read()];
   const claiming = make('div', { class: 'list-note', hidden: '' },
-    make('p', {}, 'These people have never logged in. Each needs a link of their own.'),
-    mail.isOn ? button('Mail links to all…', () => openClaimMails(admin.client, search.text)) : null,
-    button('Create links for all…', () => openClaimLinks(admin.client, search.text)));
+    make('p', {}, t('These people have never logged in. Each needs a link of their own.')),
+    mail.isOn ? button(t('Mail links to all…'), () => openClaimMails(admin.client, search.text)) : null,
+    button(t('Create links for all…'), () => openClaimLinks(admin.client, search.text)));
   choice.element.addEventListener('change', () => { claiming.hidden = read() !== 'UNCLAIMED'; });
   /** @type {PeopleSearch} */
   const search = new PeopleSearch({

@@ -5,12 +5,13 @@ import { button } from '../lib/forms.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { afterChange } from '../store/effects.js';
 import { session, tab } from '../store/state.js';
+import { t } from '../languages/translate.js';
 
 /** @param {import('../cluster/cluster_health.js').Server} server */
 function rowOf({ nodeId, isDown, isVoter, isReplica }) {
-  const note = isVoter ? null : make('small', {}, isReplica ? 'An extra copy; chat does not depend on it' : 'Being added; chat does not depend on it yet');
+  const note = isVoter ? null : make('small', {}, isReplica ? t('An extra copy; chat does not depend on it') : t('Being added; chat does not depend on it yet'));
   return make('li', {}, make('div', { class: 'row-text' }, nodeId, note),
-    make('span', { class: `tag ${isDown ? 'is-bad' : 'is-good'}` }, isDown ? 'Not responding' : 'Running'));
+    make('span', { class: `tag ${isDown ? 'is-bad' : 'is-good'}` }, isDown ? t('Not responding') : t('Running|server')));
 }
 
 /** @param {import('./admin_account.js').Admin} admin */
@@ -21,12 +22,12 @@ export function serversTab(admin) {
   const backups = backupsSection(admin);
   const render = () => {
     backups.render(tab.backups);
-    setText(summary, tab.health?.text ?? 'Waiting for the server to respond…');
+    setText(summary, tab.health?.text ?? t('Waiting for the server to respond…'));
     summary.className = tab.health?.sign ? 'part-news' : 'part-note';
     list.replaceChildren(...tab.health?.servers.map(rowOf) ?? []);
   };
   const stop = afterChange(() => [tab.health, tab.backups, session.identity], () => (list.isConnected ? render() : stop()));
   render();
   health.poll();
-  return [section('Your servers', '', summary, make('div', { class: 'token-list' }, list), button('Technical details', showCluster)), backups.element];
+  return [section(t('Your servers'), '', summary, make('div', { class: 'token-list' }, list), button(t('Technical details'), showCluster)), backups.element];
 }

@@ -1,88 +1,93 @@
 // Says in a sentence what an admin event was.
-import { byteCount, plural } from '../lib/format.js';
+import { byteCount } from '../lib/format.js';
+import { commaList, locale, t, tParts, tn } from '../languages/translate.js';
 
 /**
- * A `guest` is followed by the channel in the detail. With `self`, the sentence names only the actor.
+ * A `guest` has the channel in the detail. With `self`, the sentence names only the actor.
  * @typedef {'person' | 'guest' | 'group' | 'channel' | 'self' | 'none'} TargetKind
+ * @typedef {(names: import('../languages/translate.js').PartValues) => (string | Node)[]} Sentence
  */
 
-/** @type {Record<string, [TargetKind, string, string?]>} what stands between actor and target, and after the target */
+/** @type {Record<string, [TargetKind, Sentence]>} */
 const SENTENCES = {
-  SetRoles: ['person', 'changed the roles of'],
-  SetGuest: ['person', 'changed the guest access of'],
-  SetDisabled: ['person', 'disabled or enabled'],
-  EraseUser: ['person', 'erased'],
-  CreateInvite: ['person', 'created a claim or reset link for'],
-  ConfirmEmail: ['person', 'confirmed a new address for'],
-  LinkIdentity: ['person', 'linked', 'to single sign-on'],
-  ConfirmTotp: ['person', 'set up a second factor for'],
-  RemoveTotp: ['person', 'removed the second factor of'],
-  SetCommands: ['person', 'set the commands of'],
-  SetAppFeatures: ['person', 'set the features of'],
-  SetGroup: ['group', 'created or changed the group'],
-  DeleteGroup: ['group', 'deleted the group'],
-  SetChannelPolicy: ['channel', 'changed who may post in'],
-  ArchiveChannel: ['channel', 'archived or unarchived'],
-  TrashChannel: ['channel', 'moved', 'to the trash'],
-  RestoreChannel: ['channel', 'restored', 'from the trash'],
-  PurgeChannel: ['channel', 'removed old messages from'],
-  DeleteChannel: ['channel', 'deleted', 'for good'],
-  MakeChannelPrivate: ['channel', 'made', 'private'],
-  UpdateChannel: ['channel', 'shortened the retention of'],
-  CreateUser: ['person', 'created the account of'],
-  CreateBot: ['person', 'created the bot'],
-  ImportUser: ['person', 'imported the account of'],
-  Register: ['self', 'created their account'],
-  CreateToken: ['person', 'created an API token for'],
-  RevokeToken: ['person', 'revoked an API token of'],
-  Logout: ['person', 'revoked an API token of'],
-  DeleteUserFiles: ['person', 'deleted files of'],
-  AddChannelMembers: ['guest', 'added the guest', 'to'],
-  CreatePrivateChannel: ['guest', 'added the guest', 'to'],
-  ImportChannel: ['guest', 'imported the guest', 'into'],
-  RemoveChannelMember: ['guest', 'removed the guest', 'from'],
-  LeaveChannel: ['guest', 'removed the guest', 'from'],
+  SetRoles: ['person', (names) => tParts('{actor} changed the roles of {name}', names)],
+  SetGuest: ['person', (names) => tParts('{actor} changed the guest access of {name}', names)],
+  SetDisabled: ['person', (names) => tParts('{actor} disabled or enabled {name}', names)],
+  EraseUser: ['person', (names) => tParts('{actor} erased {name}', names)],
+  CreateInvite: ['person', (names) => tParts('{actor} created a claim or reset link for {name}', names)],
+  ConfirmEmail: ['person', (names) => tParts('{actor} confirmed a new address for {name}', names)],
+  LinkIdentity: ['person', (names) => tParts('{actor} linked {name} to single sign-on', names)],
+  ConfirmTotp: ['person', (names) => tParts('{actor} set up a second factor for {name}', names)],
+  RemoveTotp: ['person', (names) => tParts('{actor} removed the second factor of {name}', names)],
+  SetCommands: ['person', (names) => tParts('{actor} set the commands of {name}', names)],
+  SetAppFeatures: ['person', (names) => tParts('{actor} set the features of {name}', names)],
+  SetGroup: ['group', (names) => tParts('{actor} created or changed the group {group}', names)],
+  DeleteGroup: ['group', (names) => tParts('{actor} deleted the group {group}', names)],
+  SetChannelPolicy: ['channel', (names) => tParts('{actor} changed who may post in {channel}', names)],
+  ArchiveChannel: ['channel', (names) => tParts('{actor} archived or unarchived {channel}', names)],
+  TrashChannel: ['channel', (names) => tParts('{actor} moved {channel} to the trash', names)],
+  RestoreChannel: ['channel', (names) => tParts('{actor} restored {channel} from the trash', names)],
+  PurgeChannel: ['channel', (names) => tParts('{actor} removed old messages from {channel}', names)],
+  DeleteChannel: ['channel', (names) => tParts('{actor} deleted {channel} for good', names)],
+  MakeChannelPrivate: ['channel', (names) => tParts('{actor} made {channel} private', names)],
+  UpdateChannel: ['channel', (names) => tParts('{actor} shortened the retention of {channel}', names)],
+  CreateUser: ['person', (names) => tParts('{actor} created the account of {name}', names)],
+  CreateBot: ['person', (names) => tParts('{actor} created the bot {name}', names)],
+  ImportUser: ['person', (names) => tParts('{actor} imported the account of {name}', names)],
+  Register: ['self', (names) => tParts('{actor} created their account', names)],
+  CreateToken: ['person', (names) => tParts('{actor} created an API token for {name}', names)],
+  RevokeToken: ['person', (names) => tParts('{actor} revoked an API token of {name}', names)],
+  Logout: ['person', (names) => tParts('{actor} revoked an API token of {name}', names)],
+  DeleteUserFiles: ['person', (names) => tParts('{actor} deleted files of {name}', names)],
+  AddChannelMembers: ['guest', (names) => tParts('{actor} added the guest {name} to {channel}', names)],
+  CreatePrivateChannel: ['guest', (names) => tParts('{actor} added the guest {name} to {channel}', names)],
+  ImportChannel: ['guest', (names) => tParts('{actor} imported the guest {name} into {channel}', names)],
+  RemoveChannelMember: ['guest', (names) => tParts('{actor} removed the guest {name} from {channel}', names)],
+  LeaveChannel: ['guest', (names) => tParts('{actor} removed the guest {name} from {channel}', names)],
 };
 
 /** @type {typeof SENTENCES} by the method and the first word of the detail */
 const OF_DETAIL = {
-  'SetDisabled disabled': ['person', 'disabled'],
-  'SetDisabled enabled': ['person', 'enabled'],
-  'SetGuest guest': ['person', 'set guest access for'],
-  'SetGuest member': ['person', 'made', 'a full member'],
-  'CreateInvite claim': ['person', 'created a claim link for'],
-  'CreateInvite reset': ['person', 'created a password reset link for'],
-  'CreateInvite roles': ['self', 'created an invite'],
-  'CreateInvite guest': ['self', 'created an invite for a guest'],
-  'Register guest': ['self', 'created their account as a guest'],
-  'RevokeToken invite': ['person', 'revoked an invite created by'],
-  'SignOn created': ['person', 'created the account of', 'at their first single sign-on'],
-  'SetGroup created': ['group', 'created the group'],
-  'SetGroup changed': ['group', 'changed the group'],
-  'ArchiveChannel archived': ['channel', 'archived'],
-  'ArchiveChannel unarchived': ['channel', 'unarchived'],
+  'SetDisabled disabled': ['person', (names) => tParts('{actor} disabled {name}', names)],
+  'SetDisabled enabled': ['person', (names) => tParts('{actor} enabled {name}', names)],
+  'SetGuest guest': ['person', (names) => tParts('{actor} set guest access for {name}', names)],
+  'SetGuest member': ['person', (names) => tParts('{actor} made {name} a full member', names)],
+  'CreateInvite claim': ['person', (names) => tParts('{actor} created a claim link for {name}', names)],
+  'CreateInvite reset': ['person', (names) => tParts('{actor} created a password reset link for {name}', names)],
+  'CreateInvite roles': ['self', (names) => tParts('{actor} created an invite', names)],
+  'CreateInvite guest': ['self', (names) => tParts('{actor} created an invite for a guest', names)],
+  'Register guest': ['self', (names) => tParts('{actor} created their account as a guest', names)],
+  'RevokeToken invite': ['person', (names) => tParts('{actor} revoked an invite created by {name}', names)],
+  'SignOn created': ['person', (names) => tParts('{actor} created the account of {name} at their first single sign-on', names)],
+  'SetGroup created': ['group', (names) => tParts('{actor} created the group {group}', names)],
+  'SetGroup changed': ['group', (names) => tParts('{actor} changed the group {group}', names)],
+  'ArchiveChannel archived': ['channel', (names) => tParts('{actor} archived {channel}', names)],
+  'ArchiveChannel unarchived': ['channel', (names) => tParts('{actor} unarchived {channel}', names)],
 };
 
 /** @type {typeof SENTENCES} where the server itself has acted */
 const OF_SERVER = {
-  SetDisabled: ['person', 'disabled', 'after their last day as a guest'],
-  DeleteChannel: ['channel', 'deleted', 'after its time in the trash'],
-  SignOn: ['person', 'gave', 'other roles, as single sign-on said'],
+  SetDisabled: ['person', (names) => tParts('The server disabled {name} after their last day as a guest', names)],
+  DeleteChannel: ['channel', (names) => tParts('The server deleted {channel} after its time in the trash', names)],
+  SignOn: ['person', (names) => tParts('The server gave {name} other roles, as single sign-on said', names)],
 };
 
-/** @type {[string, number][]} */
-const UNITS_MS = [['day', 86400000], ['hour', 3600000], ['minute', 60000], ['second', 1000]];
+/** @param {number} ms */
+function ageText(ms) {
+  if (ms % 86400000 === 0) return tn('at most {count} day', 'at most {count} days', ms / 86400000);
+  if (ms % 3600000 === 0) return tn('at most {count} hour', 'at most {count} hours', ms / 3600000);
+  if (ms % 60000 === 0) return tn('at most {count} minute', 'at most {count} minutes', ms / 60000);
+  if (ms % 1000 === 0) return tn('at most {count} second', 'at most {count} seconds', ms / 1000);
+  return tn('at most {count} millisecond', 'at most {count} milliseconds', ms);
+}
 
 /** @type {Record<string, (value: string) => string>} */
 const VALUES = {
-  roles: (roles) => (roles ? `roles: ${roles.replaceAll(',', ', ')}` : 'no roles'),
-  maxMessages: (count) => `at most ${plural(Number(count), 'message')}`,
-  maxBytes: (bytes) => `at most ${byteCount(Number(bytes))}`,
-  maxAgeMs: (ms) => {
-    const [unit, size] = UNITS_MS.find(([, each]) => Number(ms) % each === 0) ?? ['millisecond', 1];
-    return `at most ${plural(Number(ms) / size, unit)}`;
-  },
-  expireNewest: () => 'the newest message expires too',
+  roles: (roles) => (roles ? t('roles: {roles}', { roles: commaList(roles.split(',')) }) : t('no roles')),
+  maxMessages: (count) => tn('at most {count} message', 'at most {count} messages', Number(count)),
+  maxBytes: (bytes) => t('at most {size}', { size: byteCount(Number(bytes)) }),
+  maxAgeMs: (ms) => ageText(Number(ms)),
+  expireNewest: () => t('the newest message expires too'),
 };
 
 /**
@@ -93,19 +98,22 @@ const VALUES = {
 export function splitDetail(detail = '') {
   const match = /(?:^| )times=(\d+) lastUnixMs=(\d+)$/.exec(detail);
   if (!match) return { own: detail, repeats: '' };
-  return { own: detail.slice(0, match.index), repeats: ` (${plural(Number(match[1]), 'time')}, until ${new Date(Number(match[2])).toLocaleString()})` };
+  const time = new Date(Number(match[2])).toLocaleString(locale);
+  return { own: detail.slice(0, match.index), repeats: ` ${tn('({count} time, until {time})', '({count} times, until {time})', Number(match[1]), { time })}` };
 }
 
 /**
  * A later release may record methods that this one does not know, and older events have no detail.
  * @param {{actorId: string, method: string, target: string, detail?: string}} event
- * @returns {{kind: TargetKind, before: string, after: string}}
+ * @returns {{kind: TargetKind, sentence: Sentence}}
  */
 export function wordsOf({ actorId, method, target, detail = '' }) {
   const parts = splitDetail(detail).own.split(' ').map((part) => part.split('='));
   const known = OF_DETAIL[`${method} ${parts[0][0]}`]
     ?? [actorId ? {} : OF_SERVER, SENTENCES].find((table) => Object.hasOwn(table, method))?.[method];
-  const [kind, before, after = ''] = known ?? ['none', `called ${method}${target && ` for ${target}`}`];
+  /** @type {Sentence} */
+  const unknown = ({ actor }) => (target ? tParts('{actor} called {method} for {target}', { actor, method, target }) : tParts('{actor} called {method}', { actor, method }));
+  const [kind, sentence] = known ?? ['none', unknown];
   const values = parts.filter(([name]) => kind !== 'guest' && Object.hasOwn(VALUES, name)).map(([name, value]) => VALUES[name](value));
-  return { kind, before, after: values.length > 0 ? `${after} (${values.join('; ')})`.trim() : after };
+  return { kind, sentence: (names) => [...sentence(names), values.length > 0 ? ` (${values.join(t('; |between the items of a list'))})` : ''] };
 }

@@ -9,6 +9,7 @@ import { nameElement } from '../people/names.js';
 import { filterChoice, PagedList, ROWS_PER_STEP } from '../lib/paged_list.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { timeText } from '../lib/times.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../admin/admin_account.js').Admin} Admin */
 /** @typedef {import('../raftogram.js').Methods['ListAdminEvents'][1]['events'][number]} AdminEvent */
@@ -16,7 +17,7 @@ import { timeText } from '../lib/times.js';
 const EVENTS_FORMAT = 11; // the command format from which events are recorded
 const LOOKUPS_AT_ONCE = 10;
 // Status does not say which of the two a cluster is.
-const NOT_FINALIZED = 'If your servers were upgraded or restored, they record no events yet, because the upgrade is not finalized. A new installation records them from the start.';
+const NOT_FINALIZED = t('If your servers were upgraded or restored, they record no events yet, because the upgrade is not finalized. A new installation records them from the start.');
 
 // The names of the channels that events refer to.
 class ChannelNames {
@@ -49,8 +50,8 @@ class ChannelNames {
   element(channelId) {
     const isPrivate = channelId === '' || isPrivateId(channelId);
     const name = this.#names.get(channelId);
-    if (isPrivate && name === undefined) return 'a private channel';
-    return make('b', {}, isPrivate ? icon('lock', 'Private') : null, make('bdi', {}, labelOf({ name: name ?? channelId, isPrivate })));
+    if (isPrivate && name === undefined) return t('a private channel|in place of its name in an event');
+    return make('b', {}, isPrivate ? icon('lock', t('Private|channel')) : null, make('bdi', {}, labelOf({ name: name ?? channelId, isPrivate })));
   }
 }
 
@@ -67,12 +68,15 @@ function channelIdOf(event) {
  */
 function rowOf(event, channels) {
   const { unixMs, actorId, target } = event;
-  const { kind, before, after } = wordsOf(event);
-  const person = () => nameElement(target);
-  const place = kind === 'guest' ? [' ', channels.element(channelIdOf(event))] : [];
-  const object = { person, guest: person, group: () => make('b', {}, `@${target}`), channel: () => channels.element(target), self: () => '', none: () => '' }[kind]();
+  const { kind, sentence } = wordsOf(event);
+  const words = sentence({
+    actor: actorId ? nameElement(actorId) : t('The server|the actor of an event'),
+    name: kind === 'person' || kind === 'guest' ? nameElement(target) : '',
+    group: make('b', { dir: 'ltr' }, `@${target}`),
+    channel: channels.element(channelIdOf(event)),
+  });
   return make('li', {}, make('div', { class: 'row-text' },
-    make('span', {}, actorId ? nameElement(actorId) : 'The server', ` ${before}${object ? ' ' : ''}`, object, after && ` ${after}`, ...place, splitDetail(event.detail).repeats), ' ',
+    make('span', {}, ...words, splitDetail(event.detail).repeats), ' ',
     make('small', {}, make('time', { datetime: new Date(Number(unixMs)).toISOString() }, timeText(unixMs)))));
 }
 
@@ -85,16 +89,16 @@ async function explainUpgrade({ client, allows }, place) {
   const { supportedFormat = 0, usedFormat = 0 } = status?.upgrade ?? {};
   if (supportedFormat < EVENTS_FORMAT || usedFormat >= EVENTS_FORMAT) return;
   const action = async () => {
-    const text = 'Your servers can then no longer go back to the previous release. All of them must be upgraded and running.';
-    if (!await confirmed({ title: 'Finalize the upgrade?', text, action: 'Finalize' })) return;
+    const text = t('Your servers can then no longer go back to the previous release. All of them must be upgraded and running.');
+    if (!await confirmed({ title: t('Finalize the upgrade?'), text, action: t('Finalize') })) return;
     await client.call('FinalizeUpgrade', {}, CALL_OPTIONS);
-    const done = make('p', { class: 'outcome', tabindex: '-1' }, 'Events are recorded from now on.');
+    const done = make('p', { class: 'outcome', tabindex: '-1' }, t('Events are recorded from now on.'));
     place.replaceChildren(done);
     done.focus();
   };
   place.replaceChildren(
     make('p', { class: 'part-news' }, NOT_FINALIZED),
-    allows('operate') ? form({ id: 'finalize-form', submit: 'Finalize the upgrade…', action, look: '' }) : '');
+    allows('operate') ? form({ id: 'finalize-form', submit: t('Finalize the upgrade…'), action, look: '' }) : '');
 }
 
 /** @param {Admin} admin */
@@ -102,10 +106,10 @@ export function eventsTab(admin) {
   const { client } = admin;
   const channels = new ChannelNames(client);
   const upgrade = make('div', { id: 'events-upgrade', role: 'status' });
-  const side = filterChoice('event-side', ['Done to', 'Done by']);
+  const side = filterChoice('event-side', { 'Done to': t('Done to'), 'Done by': t('Done by') });
   const list = new PagedList({
     id: 'event-list',
-    search: { label: 'Filter by the id of a person, group or channel', placeholder: 'Exact user, group or channel id' },
+    search: { label: t('Filter by the id of a person, group or channel'), placeholder: t('Exact user, group or channel id') },
     filter: side.element,
     load: async (pageToken, text) => {
       const field = side.read() === 'Done by' ? 'actorId' : 'target';
@@ -117,8 +121,8 @@ export function eventsTab(admin) {
       return { items: events.filter((event) => !id || event[field] === id), next: nextPageToken };
     },
     rowOf: (event) => rowOf(event, channels),
-    noun: 'event',
-    emptyText: (text) => (text ? 'No events match this id.' : admin.allows('status') ? 'No events yet.' : 'No events yet. After an upgrade of your servers, none are recorded until it is finalized.'),
+    countText: (count, isPartial) => (isPartial ? tn('The first {count} event', 'The first {count} events', count) : tn('{count} event', '{count} events', count)),
+    emptyText: (text) => (text ? t('No events match this id.') : admin.allows('status') ? t('No events yet.') : t('No events yet. After an upgrade of your servers, none are recorded until it is finalized.')),
   });
-  return [section('Events', 'Who has changed accounts, groups and channels, newest first.', upgrade, make('div', { class: 'token-list' }, list.element))];
+  return [section(t('Events'), t('Who has changed accounts, groups and channels, newest first.'), upgrade, make('div', { class: 'token-list' }, list.element))];
 }

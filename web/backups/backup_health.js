@@ -1,5 +1,6 @@
 // What the state of the scheduled backups means for the team.
 import { duration } from '../lib/format.js';
+import { commaList, t, tn } from '../languages/translate.js';
 
 /** @typedef {NonNullable<import('../raftogram.js').Methods['Status'][1]['backups']>} BackupsStatus */
 /**
@@ -12,16 +13,23 @@ import { duration } from '../lib/format.js';
  * @property {string[]} warnings
  */
 
-const ASK = 'Ask whoever runs your servers to look at “raftogramctl status”.';
+const ASK = t('Ask whoever runs your servers to look at “raftogramctl status”.');
 
 /** @param {number} ms */
-const span = (ms) => duration(Math.max(0, Math.round(ms / 1000))).replace(/ 0 \w+$/, '').replace(/(\d) /g, '$1\u00a0');
+function span(ms) {
+  const seconds = Math.max(0, Math.round(ms / 1000));
+  const [hours, days] = [Math.floor(seconds / 3600), Math.floor(seconds / 86400)];
+  const text = days > 0 && hours % 24 === 0 ? t('{days} d', { days })
+    : days === 0 && hours > 0 && seconds % 3600 < 60 ? t('{hours} h', { hours }) : duration(seconds);
+  return text.replace(/(\d) /g, '$1\u00a0');
+}
 
 /** @param {BackupsStatus} backups */
 function destinationOf({ destination, isEncrypted }) {
   const [, bucket, prefix] = /^s3:\/\/([^/]+)\/?(.*)$/.exec(destination) ?? [];
-  const place = bucket ? `the storage bucket “${bucket}”${prefix && `, under “${prefix}”`}` : `this server’s folder “${destination.replace(/^\.\//, '')}”`;
-  return `Backups are kept in ${place}. ${isEncrypted ? 'They are encrypted, and cannot be restored without their key.' : 'They are not encrypted.'}`;
+  const place = !bucket ? t('Backups are kept in this server’s folder “{folder}”.', { folder: destination.replace(/^\.\//, '') })
+    : prefix ? t('Backups are kept in the storage bucket “{bucket}”, under “{prefix}”.', { bucket, prefix }) : t('Backups are kept in the storage bucket “{bucket}”.', { bucket });
+  return `${place} ${isEncrypted ? t('They are encrypted, and cannot be restored without their key.') : t('They are not encrypted.|backups')}`;
 }
 
 /**
@@ -31,8 +39,8 @@ function destinationOf({ destination, isEncrypted }) {
 function verificationOf({ verifyEveryMs, lastVerifiedUnixMs }, now) {
   if (verifyEveryMs === undefined) return '';
   const [everyMs, lastMs] = [Number(verifyEveryMs), Number(lastVerifiedUnixMs)];
-  const last = lastMs > 0 ? `The last complete verification was ${span(now - lastMs)} ago.` : 'There has been no complete verification yet.';
-  return `${last} ${everyMs > 0 ? `All backups are checked for damage every ${span(everyMs)}.` : 'Checks for damage are turned off.'}`;
+  const last = lastMs > 0 ? t('The last complete verification was {duration} ago.', { duration: span(now - lastMs) }) : t('There has been no complete verification yet.');
+  return `${last} ${everyMs > 0 ? t('All backups are checked for damage every {duration}.', { duration: span(everyMs) }) : t('Checks for damage are turned off.')}`;
 }
 
 /**
@@ -42,27 +50,29 @@ function verificationOf({ verifyEveryMs, lastVerifiedUnixMs }, now) {
  */
 export function backupHealthOf(backups, now) {
   if (!backups) {
-    return { sign: '', isFailing: false, text: 'No automatic backups are set up.', verification: '', destination: '',
-      warnings: ['If the servers’ disks are lost, so is everything in this chat. Ask whoever runs your servers to set up backups.'] };
+    return { sign: '', isFailing: false, text: t('No automatic backups are set up.'), verification: '', destination: '',
+      warnings: [t('If the servers’ disks are lost, so is everything in this chat. Ask whoever runs your servers to set up backups.')] };
   }
   if (!backups.destination) {
-    return { sign: 'Isolated copy', isFailing: false, text: 'Backups are off.', verification: '', destination: '',
-      warnings: ['This server runs with “-isolated”. It takes no backups, and sends no mail or push notifications.'] };
+    return { sign: t('Isolated copy'), isFailing: false, text: t('Backups are off.'), verification: '', destination: '',
+      warnings: [t('This server runs with “-isolated”. It takes no backups, and sends no mail or push notifications.')] };
   }
   const { error, isRunning, isOnDataDisk, isUnowned, damagedCount = 0, histories = [] } = backups;
   const lastMs = Number(backups.lastSuccessUnixMs);
-  const none = damagedCount > 0 ? 'There is no intact backup.' : 'There is no backup yet.';
-  const last = lastMs > 0 ? `The last ${damagedCount > 0 ? 'intact' : 'good'} backup was ${span(now - lastMs)} ago.` : none;
-  const next = isRunning ? 'One is running now.' : `They run every ${span(Number(backups.everyMs))}.`;
-  const hosts = [...new Set(histories.map(({ host }) => host || 'an unknown server'))].sort().join(', ');
+  const none = damagedCount > 0 ? t('There is no intact backup.') : t('There is no backup yet.');
+  const age = { duration: span(now - lastMs) };
+  const latest = damagedCount > 0 ? t('The last intact backup was {duration} ago.', age) : t('The last good backup was {duration} ago.', age);
+  const last = lastMs > 0 ? latest : none;
+  const next = isRunning ? t('One is running now.|backup') : t('They run every {duration}.|backups', { duration: span(Number(backups.everyMs)) });
+  const hosts = commaList([...new Set(histories.map(({ host }) => host || t('an unknown server')))].sort());
   const problems = [
-    { holds: damagedCount > 0, sign: 'Backups damaged',
-      text: `${damagedCount === 1 ? '1 backup is' : `${damagedCount} backups are`} damaged, and cannot be restored in full. ${ASK}` },
-    { holds: Boolean(error), sign: 'Backups failing', text: `Backups are failing. Tell whoever runs your servers: ${error}` },
-    { holds: histories.length > 1, sign: 'Backups conflict',
-      text: `${histories.length} copies of this chat have stored backups here (from ${hosts}), so a restore could bring back the wrong one. ${ASK}` },
-    { holds: isOnDataDisk, text: 'The backups are on the same disk as the chat, and would be lost with it.' },
-    { holds: isUnowned, text: `Old backups are not removed, because this server was moved or copied. ${ASK}` },
+    { holds: damagedCount > 0, sign: t('Backups damaged'),
+      text: `${tn('{count} backup is damaged, and cannot be restored in full.', '{count} backups are damaged, and cannot be restored in full.', damagedCount, { count: damagedCount })} ${ASK}` },
+    { holds: Boolean(error), sign: t('Backups failing'), text: t('Backups are failing. Tell whoever runs your servers: {reason}', { reason: error }) },
+    { holds: histories.length > 1, sign: t('Backups conflict'),
+      text: `${tn('{count} copy of this chat has stored backups here (from {hosts}), so a restore could bring back the wrong one.', '{count} copies of this chat have stored backups here (from {hosts}), so a restore could bring back the wrong one.', histories.length, { hosts })} ${ASK}` },
+    { holds: isOnDataDisk, text: t('The backups are on the same disk as the chat, and would be lost with it.') },
+    { holds: isUnowned, text: `${t('Old backups are not removed, because this server was moved or copied.')} ${ASK}` },
   ].filter(({ holds }) => holds);
   return { sign: problems[0]?.sign ?? '', isFailing: Boolean(error), text: error ? last : `${last} ${next}`,
     verification: verificationOf(backups, now), destination: destinationOf(backups), warnings: problems.map(({ text }) => text) };

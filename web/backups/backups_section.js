@@ -2,22 +2,23 @@
 import { make, setText } from '../lib/dom.js';
 import { form } from '../lib/forms.js';
 import { section } from '../lib/tabbed_dialog.js';
+import { t } from '../languages/translate.js';
 
 const BACKUP_TIMEOUT_MS = 10 * 60 * 1000;
 
 /** @param {import('../admin/admin_account.js').Admin} admin */
 function backUpForm({ client, health }) {
   const action = async () => {
-    setText(submit, 'Backing up…');
+    setText(submit, t('Backing up…'));
     try {
       const { isUnchanged } = await client.call('TakeBackup', {}, { timeoutMs: BACKUP_TIMEOUT_MS });
-      return isUnchanged ? 'Nothing has changed since the last backup.' : 'The backup is complete.';
+      return isUnchanged ? t('Nothing has changed since the last backup.') : t('The backup is complete.');
     } finally {
-      setText(submit, 'Back up now');
+      setText(submit, t('Back up now'));
       health.poll();
     }
   };
-  const element = form({ id: 'backup-form', submit: 'Back up now', action, look: '' });
+  const element = form({ id: 'backup-form', submit: t('Back up now'), action, look: '' });
   const [submit] = element.getElementsByTagName('button');
   return element;
 }
@@ -29,7 +30,7 @@ export function backupsSection(admin) {
   const place = make('p', { id: 'backups-destination', class: 'part-note' });
   const warnings = make('div', { id: 'backups-warnings', role: 'status' });
   const backUp = backUpForm(admin);
-  const element = section('Backups', '', summary, verification, place, warnings, backUp);
+  const element = section(t('Backups'), '', summary, verification, place, warnings, backUp);
   let shown = '';
   let wasFailing = false;
   /** @param {import('./backup_health.js').BackupHealth | undefined} health */

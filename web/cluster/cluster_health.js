@@ -1,8 +1,8 @@
 // Which servers are down, and what that means for the team. The cluster does not announce it, so this polls Status
 // for those who may call it.
 import { backupHealthOf } from '../backups/backup_health.js';
-import { plural } from '../lib/format.js';
 import { tab } from '../store/state.js';
+import { commaList, language, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Methods['Status'][1]} Status */
 /** @typedef {{nodeId: string, isDown: boolean, isVoter: boolean, isReplica: boolean}} Server */
@@ -14,8 +14,9 @@ const SILENCE_MS = 10000; // a frozen node keeps its connections, but the leader
 
 /** @param {number} spare the voters that may still fail */
 function outlook(spare) {
-  if (spare < 0) return 'Nobody can send messages until more are back.';
-  return spare === 0 ? 'Chat works, but it stops if another server fails.' : `Chat works, and goes on if ${spare} more ${spare === 1 ? 'fails' : 'fail'}.`;
+  if (spare < 0) return t('Nobody can send messages until more are back.');
+  return spare === 0 ? t('Chat works, but it stops if another server fails.')
+    : tn('Chat works, and goes on if {count} more fails.', 'Chat works, and goes on if {count} more fail.', spare);
 }
 
 /**
@@ -34,16 +35,18 @@ export function healthOf({ nodeId: ownId, role: ownRole, members, configDifferen
   const spare = voters.filter(({ isDown }) => !isDown).length - recovering.length - (Math.floor(voters.length / 2) + 1);
   const down = servers.filter(({ isDown }) => isDown).map(({ nodeId }) => nodeId);
   if (down.length > 0) {
-    const which = `${new Intl.ListFormat('en').format(down)} ${down.length === 1 ? 'is' : 'are'} not responding.`;
-    return { servers, sign: `${plural(down.length, 'server')} down`, text: `${which} ${outlook(spare)} Tell whoever runs your servers.` };
+    const names = new Intl.ListFormat(language).format(down);
+    const which = down.length === 1 ? t('{server} is not responding.', { server: names }) : t('{servers} are not responding.', { servers: names });
+    return { servers, sign: tn('{count} server down', '{count} servers down', down.length), text: `${which} ${outlook(spare)} ${t('Tell whoever runs your servers.')}` };
   }
-  const running = servers.length === 1 ? 'The server is running.' : `All ${servers.length} servers are running.`;
+  const running = servers.length === 1 ? t('The server is running.') : tn('All {count} server is running.', 'All {count} servers are running.', servers.length);
   if (configDifferences.length > 0) {
-    const keys = configDifferences.map(({ key }) => key).join(', ');
-    return { servers, sign: 'settings differ', text: `${running} Their settings differ, so some things may work only at times: ${keys}. Tell whoever runs your servers.` };
+    const keys = commaList(configDifferences.map(({ key }) => key));
+    return { servers, sign: t('settings differ'), text: `${running} ${t('Their settings differ, so some things may work only at times: {settings}. Tell whoever runs your servers.', { settings: keys })}` };
   }
-  const margin = spare > 0 ? `Chat goes on even if ${spare} of them ${spare === 1 ? 'fails' : 'fail'}.`
-    : `Chat stops if ${servers.length === 1 ? 'it' : voters.length === 1 ? voters[0].nodeId : 'one of them'} fails.`;
+  const margin = spare > 0 ? tn('Chat goes on even if {count} of them fails.', 'Chat goes on even if {count} of them fail.', spare)
+    : servers.length === 1 ? t('Chat stops if it fails.')
+      : voters.length === 1 ? t('Chat stops if {server} fails.', { server: voters[0].nodeId }) : t('Chat stops if one of them fails.');
   return { servers, sign: '', text: `${running} ${margin}` };
 }
 

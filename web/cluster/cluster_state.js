@@ -4,6 +4,7 @@
 // answers, and wants a token).
 import { outage } from '../lib/outage.js';
 import { tab } from '../store/state.js';
+import { t } from '../languages/translate.js';
 
 const OUTAGE_AFTER_MS = 1500; // a shorter outage is not shown
 const GOOD_AFTER_MS = 1000; // nor is a node that promises too much
@@ -44,15 +45,15 @@ export class ClusterState {
   #facts() {
     const { hello, leader, state } = this.#client;
     const hasToken = this.#shown === 'login' && state !== 'login';
-    if (this.#shown === 'starting' || hasToken) return { level: 'wait', line: 'Connecting…', detail: '' };
-    if (this.#shown === 'login') return { level: 'wait', line: 'Not logged in', detail: this.#isRejected ? 'the token was rejected' : '' };
+    if (this.#shown === 'starting' || hasToken) return { level: 'wait', line: t('Connecting…'), detail: '' };
+    if (this.#shown === 'login') return { level: 'wait', line: t('Not logged in'), detail: this.#isRejected ? t('the token was rejected') : '' };
     if (this.#shown === 'lost') {
-      return { level: 'bad', line: hello ? 'Reconnecting…' : 'Connecting…', detail: 'no server responds' };
+      return { level: 'bad', line: hello ? t('Reconnecting…') : t('Connecting…'), detail: t('no server responds') };
     }
-    if (this.#shown === 'quorum') return { level: 'wait', sign: 'Sending paused', line: 'Too few servers are running', detail: 'no quorum; trying one after the other' };
+    if (this.#shown === 'quorum') return { level: 'wait', sign: t('Sending paused'), line: t('Too few servers are running'), detail: t('no quorum; trying one after the other') };
     if (this.#now() === 'good' || !this.#good) {
-      const who = leader.leaderId === hello.nodeId ? 'connected to this node' : `connected through ${hello.nodeId}`;
-      this.#good = { level: 'good', sign: 'Connected', line: `${leader.leaderId} leads`, detail: who };
+      const who = leader.leaderId === hello.nodeId ? t('connected to this node') : t('connected through {server}', { server: hello.nodeId });
+      this.#good = { level: 'good', sign: t('Connected'), line: t('{server} leads', { server: leader.leaderId }), detail: who };
     }
     return this.#good;
   }

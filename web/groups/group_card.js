@@ -1,12 +1,12 @@
 // The card that says who is in a group.
 import { openDialog } from '../lib/dialog.js';
 import { closeOnBackdrop, make, setText } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
 import { button, describe } from '../lib/forms.js';
 import { avatar, nameElement } from '../people/names.js';
 import { groups } from './known_groups.js';
 import { groupSummary } from './group_mentions.js';
 import { whenConnected } from '../lib/connection.js';
+import { t, tn } from '../languages/translate.js';
 
 const STEP = 100; // members that are shown at a time
 
@@ -15,13 +15,13 @@ const STEP = 100; // members that are shown at a time
  * @param {(userId: string) => void} openPerson
  */
 export async function openGroupCard(groupId, openPerson) {
-  const status = make('p', { class: 'part-note', role: 'status', dir: 'auto' }, 'Loading…');
+  const status = make('p', { class: 'part-note', role: 'status', dir: 'auto' }, t('Loading…'));
   const list = make('ul', { class: 'rows', id: 'group-card-list' });
   const dialog = openDialog('group-card', `@${groupId}`, status, list);
   closeOnBackdrop(dialog);
   const group = await whenConnected(status, () => groups.load(groupId, 0)).catch((error) => setText(status, describe(error)) ?? null);
   if (group === null) return;
-  setText(status, group ? groupSummary(group) : 'This group no longer exists.');
+  setText(status, group ? groupSummary(group) : t('This group no longer exists.'));
   const memberIds = group?.memberIds ?? [];
   const showMore = () => {
     const rows = memberIds.slice(list.childElementCount, list.childElementCount + STEP).map((userId) => {
@@ -32,7 +32,7 @@ export async function openGroupCard(groupId, openPerson) {
     list.append(...rows.map((row) => make('li', {}, row)));
     const left = memberIds.length - list.childElementCount;
     more.hidden = left === 0;
-    setText(more, `Show ${plural(Math.min(left, STEP), 'more', 'more')}`);
+    setText(more, tn('Show {count} more', 'Show {count} more', Math.min(left, STEP)));
     return rows[0];
   };
   const more = button('', () => showMore().focus());

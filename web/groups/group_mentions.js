@@ -1,14 +1,14 @@
 // A group's mention in a message.
 import { withoutControls } from '../lib/bidi.js';
 import { make } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
 import { directory } from '../people/directory.js';
 import { groups } from './known_groups.js';
 import { afterChange } from '../store/effects.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @param {import('./known_groups.js').Group} group */
 export const groupSummary = ({ groupId, name, memberIds }) =>
-  `${name && name !== groupId ? withoutControls(name) : 'Group'} · ${plural(memberIds.length, 'person', 'people')}`;
+  `${name && name !== groupId ? withoutControls(name) : t('Group')} · ${tn('{count} person', '{count} people', memberIds.length)}`;
 
 /** @param {Element} element */
 function fill(element) {

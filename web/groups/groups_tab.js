@@ -3,7 +3,6 @@ import { backHead } from '../lib/back_head.js';
 import { withoutControls } from '../lib/bidi.js';
 import { hasWords } from '../people/channel_pages.js';
 import { icon, make } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
 import { CALL_OPTIONS, button, field, form, input } from '../lib/forms.js';
 import { groups as knownGroups } from './known_groups.js';
 import { Outcome } from '../lib/outcome.js';
@@ -11,6 +10,7 @@ import { PagedList } from '../lib/paged_list.js';
 import { PeoplePicker } from '../people/people_picker.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { held } from '../lib/held_calls.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Methods['SetGroup'][1]['group']} Group */
@@ -25,9 +25,9 @@ const PAGE = 100;
  */
 async function create(client, group) {
   const { groupId } = group;
-  if (await held('SetGroup', () => knownGroups.load(groupId, 0))) throw new Error(`There is a group @${groupId} already.`);
+  if (await held('SetGroup', () => knownGroups.load(groupId, 0))) throw new Error(t('There is a group {group} already.', { group: `@${groupId}` }));
   await client.call('SetGroup', group, CALL_OPTIONS).catch((error) => {
-    throw error.reason === 'USER_EXISTS' ? new Error(`@${groupId} is somebody’s username. Choose another handle.`) : error;
+    throw error.reason === 'USER_EXISTS' ? new Error(t('{group} is somebody’s username. Choose another handle.', { group: `@${groupId}` })) : error;
   });
 }
 
@@ -37,10 +37,10 @@ async function create(client, group) {
  * @param {(groupId: string) => Promise<void>} onSaved
  */
 function groupForm(client, group, onSaved) {
-  const name = input('group-name', { autocomplete: 'off', dir: 'auto', placeholder: 'On-call engineers', value: group?.name ?? '' });
+  const name = input('group-name', { autocomplete: 'off', dir: 'auto', placeholder: t('On-call engineers'), value: group?.name ?? '' });
   const id = input('group-id', {
-    autocomplete: 'off', required: '', autocapitalize: 'none', maxlength: '32', placeholder: 'oncall',
-    pattern: String.raw`[a-z][a-z0-9_\-]{0,31}`, title: 'Begin with a letter, and use only lowercase letters, digits, - and _',
+    autocomplete: 'off', required: '', autocapitalize: 'none', maxlength: '32', dir: 'ltr', placeholder: 'oncall', // not translated: a handle
+    pattern: String.raw`[a-z][a-z0-9_\-]{0,31}`, title: t('Begin with a letter, and use only lowercase letters, digits, - and _'),
   });
   const picker = new PeoplePicker({ max: MEMBERS_MAX, chosen: group?.memberIds });
   const action = async () => {
@@ -48,9 +48,9 @@ function groupForm(client, group, onSaved) {
     await (group ? client.call('SetGroup', changed, CALL_OPTIONS) : create(client, changed));
     await onSaved(changed.groupId);
   };
-  return form({ id: 'group-form', submit: group ? 'Save group' : 'Create group', action },
-    make('div', { class: 'field-pair' }, field('Name', name), group ? null : field('Handle', id, 'what follows the @')),
-    make('fieldset', {}, make('legend', {}, 'Members'), picker.element));
+  return form({ id: 'group-form', submit: group ? t('Save group') : t('Create group'), action },
+    make('div', { class: 'field-pair' }, field(t('Name'), name), group ? null : field(t('Handle|of a group'), id, t('what follows the @'))),
+    make('fieldset', {}, make('legend', {}, t('Members')), picker.element));
 }
 
 /**
@@ -61,41 +61,41 @@ export function groupsTab({ client }, show) {
   const outcome = new Outcome();
   /**
    * @param {string} groupId
-   * @param {string} state
+   * @param {string} text
    * @param {() => Promise<unknown>} [undo]
    */
-  const finish = async (groupId, state, undo) => {
+  const finish = async (groupId, text, undo) => {
     knownGroups.load(groupId, 0).catch(() => {}); // for this tab's mentions
     await list.reload();
     show([overview]);
-    outcome.tell(`@${groupId} is ${state}.`, undo);
+    outcome.tell(text, undo);
   };
   /** @param {Group} listed */
   const deleteSection = (listed) => {
     const { groupId } = listed;
     const action = async () => {
       const { group } = await client.call('DeleteGroup', { groupId }, CALL_OPTIONS);
-      await finish(groupId, 'deleted', async () => {
+      await finish(groupId, t('{group} is deleted.', { group: `@${groupId}` }), async () => {
         await create(client, group);
-        await finish(groupId, 'back');
+        await finish(groupId, t('{group} is back.', { group: `@${groupId}` }));
       });
     };
-    return section('Delete', 'Its members and its earlier mentions stay.', form({ id: 'delete-group-form', submit: 'Delete group', action, look: 'is-warning' }));
+    return section(t('Delete'), t('Its members and its earlier mentions stay.'), form({ id: 'delete-group-form', submit: t('Delete group'), action, look: 'is-warning' }));
   };
   /** @param {Group} [group] */
   const edit = (group) => {
     const head = backHead(() => {
       show([overview]);
       list.focus(group?.groupId ?? '');
-    }, null, group ? `@${group.groupId}` : 'New group');
-    show([head.element, make('section', { class: 'part' }, groupForm(client, group, (groupId) => finish(groupId, 'saved'))), group ? deleteSection(group) : null]);
+    }, null, group ? `@${group.groupId}` : t('New group'));
+    show([head.element, make('section', { class: 'part' }, groupForm(client, group, (groupId) => finish(groupId, t('{group} is saved.', { group: `@${groupId}` })))), group ? deleteSection(group) : null]);
     head.focus();
   };
   /** @param {Group} group */
   const rowOf = (group) => {
     const choice = button('', () => edit(group), 'row-button');
     choice.append(make('span', { class: 'avatar is-group' }, icon('people')), make('span', { class: 'row-text' },
-      make('b', { dir: 'auto' }, withoutControls(group.name) || group.groupId), ' ', make('small', {}, `@${group.groupId} · ${plural(group.memberIds.length, 'member')}`)));
+      make('b', { dir: 'auto' }, withoutControls(group.name) || group.groupId), ' ', make('small', {}, `@${group.groupId} · ${tn('{count} member', '{count} members', group.memberIds.length)}`)));
     return make('li', { 'data-key': group.groupId }, choice);
   };
   const list = new PagedList({
@@ -106,13 +106,13 @@ export function groupsTab({ client }, show) {
       return { items: groups.filter(({ groupId, name }) => hasWords(`${groupId} ${name}`, text)), next };
     },
     rowOf,
-    noun: 'group',
-    emptyText: (text) => (text ? 'No group found.' : 'No groups yet.'),
-    search: { label: 'Search groups', placeholder: 'Search by name or handle' },
+    countText: (count, isPartial) => (isPartial ? tn('The first {count} group', 'The first {count} groups', count) : tn('{count} group', '{count} groups', count)),
+    emptyText: (text) => (text ? t('No group found.') : t('No groups yet.')),
+    search: { label: t('Search groups'), placeholder: t('Search by name or handle') },
   });
   const overview = make('div', {},
-    make('div', { class: 'list-head' }, section('Groups', 'A mention such as @oncall notifies the group’s members. A group gives no access to anything.'),
-      button('New group', () => edit(), 'button primary')),
+    make('div', { class: 'list-head' }, section(t('Groups'), t('A mention such as @oncall notifies the group’s members. A group gives no access to anything.')),
+      button(t('New group'), () => edit(), 'button primary')),
     outcome.element, list.element);
   return [overview];
 }

@@ -1,6 +1,7 @@
 // The field for the last day of a guest's account.
 import { make } from '../lib/dom.js';
 import { field } from '../lib/forms.js';
+import { t } from '../languages/translate.js';
 
 /** @param {Date} date */
 const dayOf = (date) => [date.getFullYear(), date.getMonth() + 1, date.getDate()].map((part) => String(part).padStart(2, '0')).join('-');
@@ -19,5 +20,5 @@ export function endDateField(id, untilUnixMs = '0') {
     if (control.value === shown) return untilUnixMs;
     return control.value === '' ? '0' : String(new Date(`${control.value}T23:59:59`).getTime());
   };
-  return { element: field('Last day', control, 'optional; the account is then disabled'), control, read };
+  return { element: field(t('Last day'), control, t('optional; the account is then disabled')), control, read };
 }

@@ -6,6 +6,7 @@ import { nameText } from '../people/names.js';
 import { promptly } from '../lib/connection.js';
 import { actions } from '../store/actions.js';
 import { slices } from '../store/state.js';
+import { language, t, tn } from '../languages/translate.js';
 
 const NAMED_MAX = 5;
 
@@ -23,12 +24,13 @@ export const isGuest = (userId = directory.ownUserId) => directory.account(userI
 export async function addMembers(client, { channelId, isPrivate }, userIds, isAgreed = () => true) {
   if (client.hello?.hasAccounts) directory.learn((await promptly(() => client.call('GetUsers', { userIds }, CALL_OPTIONS)))?.users ?? []);
   const guests = userIds.filter((userId) => isGuest(userId));
-  const names = [...guests.slice(0, NAMED_MAX).map(nameText), ...guests.length > NAMED_MAX ? ['others'] : []];
-  const history = isPrivate ? 'also the earlier ones unless it hides them from new members' : 'back to the first one';
+  const names = new Intl.ListFormat(language).format([...guests.slice(0, NAMED_MAX).map(nameText), ...guests.length > NAMED_MAX ? [t('others|ends a list of people')] : []]);
   const isConfirmed = guests.length === 0 ? await isAgreed() : await confirmed({
-    title: guests.length === 1 ? 'Add a guest?' : `Add ${guests.length} guests?`,
-    text: `${new Intl.ListFormat('en').format(names)} will see this channel’s messages and files, ${history}. They will also see its members, and can write to them directly.`,
-    action: 'Add',
+    title: guests.length === 1 ? t('Add a guest?') : tn('Add {count} guest?', 'Add {count} guests?', guests.length, { count: guests.length }),
+    text: isPrivate
+      ? t('{names} will see this channel’s messages and files, also the earlier ones unless it hides them from new members. They will also see its members, and can write to them directly.|one guest or several', { names })
+      : t('{names} will see this channel’s messages and files, back to the first one. They will also see its members, and can write to them directly.|one guest or several', { names }),
+    action: t('Add'),
   });
   return isConfirmed && (await queueMembers(channelId, { userIds, isAdded: true, guestIds: guests }) ? 'stored' : 'queued');
 }

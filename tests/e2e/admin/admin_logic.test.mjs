@@ -18,11 +18,12 @@ test('every event in the manual has a sentence', () => {
 });
 
 test('an event of a later release is shown with its method and target', () => {
-  assert.deepEqual(wordsOf({ actorId: 'ann', method: 'constructor', target: 'x' }), { kind: 'none', before: 'called constructor for x', after: '' });
+  const { kind, sentence } = wordsOf({ actorId: 'ann', method: 'constructor', target: 'x' });
+  assert.deepEqual([kind, sentence({ actor: 'Ann' }).join('')], ['none', 'Ann called constructor for x']);
 });
 
 test('an event with a detail says which change was made', () => {
-  const say = (method, detail) => Object.values(wordsOf({ actorId: 'ann', method, target: 'x', detail })).slice(1).join('|');
+  const say = (method, detail) => wordsOf({ actorId: 'ann', method, target: 'x', detail }).sentence({ actor: 'Ann', name: 'Bob', channel: '#x' }).join('');
   assert.deepEqual([say('SetDisabled', 'enabled'), say('CreateInvite', 'claim'), say('CreateInvite', 'roles=admin,member'), say('UpdateChannel', 'maxAgeMs=86400000')],
-    ['enabled|', 'created a claim link for|', 'created an invite|(roles: admin, member)', 'shortened the retention of|(at most 1 day)']);
+    ['Ann enabled Bob', 'Ann created a claim link for Bob', 'Ann created an invite (roles: admin, member)', 'Ann shortened the retention of #x (at most 1 day)']);
 });
