@@ -2,11 +2,12 @@
 import { isAnimated } from '../files/animation.js';
 import { loadImage } from '../people/square.js';
 import { stillOf } from './emoji_images.js';
+import { t } from '../languages/translate.js';
 
 const BYTES_MAX = 256 << 10; // these two: the limits of SetEmoji
 const PIXELS_MAX = 512;
 const SCALED_PIXELS = 128;
-const UNSUITABLE = 'This browser cannot read that file as a picture. Choose a PNG, GIF, JPEG or WebP.';
+const UNSUITABLE = t('This browser cannot read that file as a picture. Choose a PNG, GIF, JPEG or WebP.');
 
 /** @param {string} fileName */
 export const nameOf = (fileName) => fileName.replace(/(\.[a-z]{3,4})+$/i, '').normalize('NFKD').toLowerCase().trim()
@@ -43,7 +44,7 @@ export async function imageOf(file) {
     const still = await base64Of(await stillOf(picture, SCALED_PIXELS));
     if (!await moves(file)) return { image: still, still };
     if (file.size > BYTES_MAX || Math.max(picture.naturalWidth, picture.naturalHeight) > PIXELS_MAX) {
-      throw new Error('This animation is too large. Choose one of at most 256 KiB and 512 by 512 pixels.');
+      throw new Error(t('This animation is too large. Choose one of at most 256 KiB and 512 by 512 pixels.'));
     }
     return { image: await base64Of(file), still };
   } finally {

@@ -33,12 +33,12 @@ export function stillOf(image, side) {
 async function download(url) {
   const kept = await pictureStorage()?.get(url);
   if (kept) return kept;
-  if (!tab.isConnected) throw new Error('there is no connection');
+  if (!tab.isConnected) throw new Error('there is no connection'); // not translated: never shown
   const name = url.split('/').at(-2) ?? '';
   const response = await client().call('GetEmoji', { name });
   if (response.url !== url) {
     ask(name, 0);
-    throw new Error('it has another image now');
+    throw new Error('it has another image now'); // not translated: never shown
   }
   const blob = new Blob([Uint8Array.from(atob(response.image), (sign) => sign.charCodeAt(0))], { type: response.contentType });
   pictureStorage()?.put(url, blob);

@@ -9,15 +9,16 @@ import { nameElement } from '../people/names.js';
 import { session, slices } from '../store/state.js';
 import { imageOf, nameOf } from './emoji_file.js';
 import { NAME, client, learn, list, queryOf } from './known_emoji.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('./known_emoji.js').Emoji} Emoji */
 
 /** @type {Record<string, string>} */
 const PROBLEMS = {
-  EMOJI_EXISTS: 'Another emoji has this name. Choose another one.',
-  EMOJI_NAME_RETIRED: 'A deleted emoji had this name. Choose another one, or ask an admin.',
-  EMOJI_SHARE_FULL: 'You have reached your limit of emoji. Delete one of yours, or ask an admin.',
-  TOO_MANY_EMOJI: 'This server has reached its limit of emoji. Ask an admin.',
+  EMOJI_EXISTS: t('Another emoji has this name. Choose another one.'),
+  EMOJI_NAME_RETIRED: t('A deleted emoji had this name. Choose another one, or ask an admin.'),
+  EMOJI_SHARE_FULL: t('You have reached your limit of emoji. Delete one of yours, or ask an admin.'),
+  TOO_MANY_EMOJI: t('This server has reached its limit of emoji. Ask an admin.'),
 };
 
 /** @param {Emoji} emoji */
@@ -42,32 +43,32 @@ function addForm(onAdded) {
     chosen = loading;
     const { still, error } = await loading.then((image) => ({ ...image, error: '' }), (cause) => ({ still: '', error: describe(cause) }));
     if (chosen !== loading) return;
-    sample.replaceChildren(still ? make('img', { src: `data:image/png;base64,${still}`, alt: 'The chosen picture' }) : icon('emoji'));
+    sample.replaceChildren(still ? make('img', { src: `data:image/png;base64,${still}`, alt: t('The chosen picture') }) : icon('emoji'));
     Object.assign(element.querySelector('.form-error') ?? {}, { textContent: error, hidden: !error });
     element.querySelector('.form-result')?.replaceChildren();
   });
   const action = async () => {
     const wanted = queryOf(name.value);
-    if (!chosen) throw new Error('Choose a picture first.');
-    if (!NAME.test(wanted)) throw new Error('A name has up to 62 of the letters a to z, digits, and the signs _ + -.');
+    if (!chosen) throw new Error(t('Choose a picture first.'));
+    if (!NAME.test(wanted)) throw new Error(t('A name has up to 62 of the letters a to z, digits, and the signs _ + -.'));
     const { emoji } = await client().call('SetEmoji', { name: wanted, image: (await chosen).image }, CALL_OPTIONS)
       .catch((error) => { throw PROBLEMS[error.reason] ? new Error(PROBLEMS[error.reason]) : error; });
     learn(wanted, emoji ?? null);
     [chosen, name.value] = [undefined, ''];
     sample.replaceChildren(icon('emoji'));
     onAdded();
-    return `:${wanted}: was added.`;
+    return t('{emoji} was added.', { emoji: `:${wanted}:` });
   };
-  const element = form({ id: 'emoji-form', submit: 'Add emoji', action },
-    make('div', { class: 'picture-row' }, sample, chooser, button('Choose a picture', () => chooser.click())),
-    field('Name', name, 'Letters a to z, digits, and _ + -'));
+  const element = form({ id: 'emoji-form', submit: t('Add emoji'), action },
+    make('div', { class: 'picture-row' }, sample, chooser, button(t('Choose a picture'), () => chooser.click())),
+    field(t('Name'), name, t('Letters a to z, digits, and _ + -')));
   return element;
 }
 
 /** @param {Emoji} emoji Resolves to whether it is gone. */
 async function deleteEmoji({ name }) {
-  const text = 'Messages and reactions will show its name instead. Its aliases are deleted too, and only an admin can use these names again.';
-  if (!await confirmed({ title: `Delete :${name}:?`, text, action: 'Delete' })) return false;
+  const text = t('Messages and reactions will show its name instead. Its aliases are deleted too, and only an admin can use these names again.');
+  if (!await confirmed({ title: t('Delete {emoji}?', { emoji: `:${name}:` }), text, action: t('Delete') })) return false;
   await client().call('DeleteEmoji', { name }, CALL_OPTIONS).catch((error) => { if (error.reason !== 'EMOJI_NOT_FOUND') throw error; });
   for (const [other, emoji] of [...slices.emoji]) if (other === name || emoji?.aliasOf === name) learn(other, null);
   return true;
@@ -90,16 +91,16 @@ export function manageEmoji() {
         problem.scrollIntoView({ block: 'nearest' });
       }
     }, 'icon-button');
-    for (const key of ['aria-label', 'title']) element.setAttribute(key, `Delete :${emoji.name}:`);
+    for (const key of ['aria-label', 'title']) element.setAttribute(key, t('Delete {emoji}', { emoji: `:${emoji.name}:` }));
     element.append(icon('delete'));
     return element;
   };
   /** @type {PagedList<Emoji>} */
   const rows = new PagedList({
     id: 'emoji-rows',
-    noun: 'name',
-    search: { label: 'Search custom emoji', placeholder: 'Search custom emoji' },
-    emptyText: (text) => (text ? 'No emoji matches.' : 'There are no custom emoji yet.'),
+    countText: (count, isPartial) => (isPartial ? tn('The first {count} name', 'The first {count} names', count) : tn('{count} name', '{count} names', count)),
+    search: { label: t('Search custom emoji'), placeholder: t('Search custom emoji') },
+    emptyText: (text) => (text ? t('No emoji matches.') : t('There are no custom emoji yet.')),
     async load(afterName, text) {
       const query = queryOf(text);
       if (query !== '' && !NAME.test(query)) return { items: [], next: '' };
@@ -109,8 +110,8 @@ export function manageEmoji() {
     rowOf: (emoji) => make('li', { 'data-key': emoji.name },
       make('span', { class: 'emoji-sample', 'aria-hidden': 'true' }, ...withCustomEmoji(`:${emoji.name}:`)),
       make('span', { class: 'row-text' }, make('bdi', { dir: 'ltr' }, `:${emoji.name}:`),
-        make('small', {}, emoji.aliasOf ? `An alias of :${emoji.aliasOf}:` : nameElement(emoji.creatorId))),
+        make('small', {}, emoji.aliasOf ? t('An alias of {emoji}', { emoji: `:${emoji.aliasOf}:` }) : nameElement(emoji.creatorId))),
       mayDelete(emoji) ? deleteButton(emoji) : null),
   });
-  openDialog('emoji-manager', 'Custom emoji', addForm(() => rows.reload()), problem, rows.element);
+  openDialog('emoji-manager', t('Custom emoji'), addForm(() => rows.reload()), problem, rows.element);
 }

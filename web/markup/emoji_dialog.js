@@ -3,6 +3,7 @@ import { isOfInputMethod } from '../lib/composition.js';
 import { icon, make, setText } from '../lib/dom.js';
 import { catalog } from './emoji.js';
 import { customEmoji, withCustomEmoji } from './emoji_element.js';
+import { isRightToLeft, t } from '../languages/translate.js';
 
 /** @typedef {import('./emoji.js').Emoji} Emoji */
 
@@ -14,7 +15,19 @@ const MORE = '…';
 const MARGIN_PX = 8;
 const USUAL = ['👍', '❤️', '😂', '🎉', '😮', '😢', '👀', '✅'];
 const TONES = ['✋', '✋🏻', '✋🏼', '✋🏽', '✋🏾', '✋🏿'];
-const TONE_NAMES = ['Default', 'Light', 'Medium-light', 'Medium', 'Medium-dark', 'Dark'];
+const TONE_NAMES = [t('Default|skin tone'), t('Light|skin tone'), t('Medium-light|skin tone'), t('Medium|skin tone'), t('Medium-dark|skin tone'), t('Dark|skin tone')];
+/** @type {Record<string, string>} by their names in emoji.json */
+const GROUP_NAMES = {
+  'Smileys & emotion': t('Smileys & emotion|emoji'),
+  'People & body': t('People & body|emoji'),
+  'Animals & nature': t('Animals & nature|emoji'),
+  'Food & drink': t('Food & drink|emoji'),
+  'Travel & places': t('Travel & places|emoji'),
+  Activities: t('Activities|emoji'),
+  Objects: t('Objects|emoji'),
+  Symbols: t('Symbols|emoji'),
+  Flags: t('Flags|emoji'),
+};
 const STORED = 'raftogram.emoji';
 
 /** @returns {{recent: string[], tone: number}} */
@@ -54,23 +67,23 @@ function fontTest() {
 }
 
 /** @param {string} text */
-const labelOf = (text) => (text === MORE ? 'Show more' : text[0] === ':' ? text : catalog.get(text)?.label);
+const labelOf = (text) => (text === MORE ? t('Show more') : text[0] === ':' ? text : catalog.get(text)?.label);
 
 export class Picker {
   #field = make('input', {
-    type: 'text', 'aria-label': 'Search emoji', placeholder: 'Search emoji',
+    type: 'text', 'aria-label': t('Search emoji'), placeholder: t('Search emoji'),
     'aria-controls': 'emoji-list', autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false', maxlength: '64',
   });
-  #tone = make('select', { 'aria-label': 'Skin tone', title: 'Skin tone' },
+  #tone = make('select', { 'aria-label': t('Skin tone'), title: t('Skin tone') },
     ...TONES.map((text, i) => make('option', { 'aria-label': TONE_NAMES[i] }, text)));
-  #close = make('button', { type: 'button', class: 'icon-button', 'aria-label': 'Close' }, icon('close'));
-  #tabs = make('div', { class: 'emoji-tabs', role: 'group', 'aria-label': 'Categories' });
-  #list = make('div', { class: 'emoji-list', id: 'emoji-list', role: 'group', 'aria-label': 'Emoji', tabindex: '0' });
-  #note = make('p', { class: 'emoji-note' });
-  #manage = make('button', { type: 'button', class: 'text-button', title: 'Add or delete custom emoji', hidden: '' }, 'Add or delete');
+  #close = make('button', { type: 'button', class: 'icon-button', 'aria-label': t('Close') }, icon('close'));
+  #tabs = make('div', { class: 'emoji-tabs', role: 'group', 'aria-label': t('Categories') });
+  #list = make('div', { class: 'emoji-list', id: 'emoji-list', role: 'group', 'aria-label': t('Emoji'), tabindex: '0' });
+  #note = make('p', { class: 'emoji-note', dir: 'auto' });
+  #manage = make('button', { type: 'button', class: 'text-button', title: t('Add or delete custom emoji'), hidden: '' }, t('Add or delete'));
   #status = make('p', { class: 'emoji-status', role: 'status' });
   /** @type {HTMLDialogElement} */
-  #dialog = make('dialog', { id: 'emoji-dialog', class: 'emoji-dialog', 'aria-label': 'Choose an emoji' },
+  #dialog = make('dialog', { id: 'emoji-dialog', class: 'emoji-dialog', 'aria-label': t('Choose an emoji') },
     make('div', { class: 'emoji-head' }, this.#field, this.#tone, this.#close), this.#tabs, this.#status, this.#list,
     make('div', { class: 'emoji-foot' }, this.#note, this.#manage));
   /** @type {HTMLElement[][]} the options as they are laid out */
@@ -117,20 +130,20 @@ export class Picker {
   }
 
   /** @param {DOMRect} anchor */
-  async #show({ top, bottom, left }) {
+  async #show({ top, bottom, left, right }) {
     document.body.append(this.#dialog);
     // On a touch screen, a focused field would cover the emoji with the keyboard.
     (window.matchMedia('(pointer: coarse)').matches ? this.#list : this.#field).autofocus = true;
     this.#dialog.showModal();
     const { offsetWidth: width, offsetHeight: height, style } = this.#dialog;
     const within = (/** @type {number} */ at, /** @type {number} */ max) => `${Math.max(MARGIN_PX, Math.min(at, max - MARGIN_PX))}px`;
-    style.setProperty('--left', within(left, window.innerWidth - width));
+    style.setProperty('--left', within(isRightToLeft ? right - width : left, window.innerWidth - width));
     style.setProperty('--top', within(top > height + MARGIN_PX ? top - height - MARGIN_PX : bottom + MARGIN_PX, window.innerHeight - height));
     this.#render();
     if (catalog.groups.size > 0) return;
-    setText(this.#status, 'Loading…');
+    setText(this.#status, t('Loading…'));
     if (!await catalog.load()) {
-      setText(this.#status, 'The other emoji could not be loaded. Try again later.');
+      setText(this.#status, t('The other emoji could not be loaded. Try again later.'));
       return;
     }
     this.#shown = '';
@@ -167,11 +180,11 @@ export class Picker {
     const query = this.#field.value.trim();
     const custom = this.#finder?.find(query, this.#customCount + 1) ?? [];
     if (custom.length > this.#customCount) custom.splice(this.#customCount - 1, 2, ...this.#customCount < CUSTOM_MAX ? [MORE] : []);
-    if (query !== '') return [['Results', [...new Set([...custom.filter((code) => code === `:${query}:`), ...textsOf(catalog.search(query)), ...custom])]]];
+    if (query !== '') return [[t('Results'), [...new Set([...custom.filter((code) => code === `:${query}:`), ...textsOf(catalog.search(query)), ...custom])]]];
     /** @type {[string, string[]][]} */
-    const groups = [...catalog.groups].map(([name, all]) => [name, textsOf(all.filter(this.#isDrawn))]);
+    const groups = [...catalog.groups].map(([name, all]) => [GROUP_NAMES[name] ?? name, textsOf(all.filter(this.#isDrawn))]);
     const recent = readChoices().recent.filter((text) => text[0] !== ':' || this.#custom?.known(text.slice(1, -1)) !== null);
-    return [['Recently used', recent.length > 0 ? recent : USUAL], ['Custom', custom], ...groups];
+    return [[t('Recently used'), recent.length > 0 ? recent : USUAL], [t('Custom|emoji'), custom], ...groups];
   }
 
   #render() {
@@ -193,7 +206,7 @@ export class Picker {
     this.#tabs.replaceChildren(...sections.length < 2 ? [] : sections.map(([name, [first]], i) => this.#tab(name, i === 0 ? icon('clock') : first[0] === ':' ? icon('star') : first, i)));
     this.#list.hidden = sections.length === 0;
     this.#list.scrollTop = 0;
-    if (catalog.groups.size > 0) setText(this.#status, sections.length === 0 ? 'No emoji matches.' : '');
+    if (catalog.groups.size > 0) setText(this.#status, sections.length === 0 ? t('No emoji matches.') : '');
     this.#choose(this.#rows[0]?.[0]);
   }
 
@@ -240,8 +253,8 @@ export class Picker {
     const moves = {
       ArrowUp: inRow(-1),
       ArrowDown: inRow(1),
-      ArrowLeft: this.#rows[y][x - 1] ?? this.#rows[y - 1]?.at(-1),
-      ArrowRight: isInText ? undefined : this.#rows[y][x + 1] ?? this.#rows[y + 1]?.[0],
+      [isRightToLeft ? 'ArrowRight' : 'ArrowLeft']: this.#rows[y][x - 1] ?? this.#rows[y - 1]?.at(-1),
+      [isRightToLeft ? 'ArrowLeft' : 'ArrowRight']: isInText ? undefined : this.#rows[y][x + 1] ?? this.#rows[y + 1]?.[0],
     };
     const next = moves[event.key];
     if (event.key !== 'Enter' && !next) return;

@@ -5,6 +5,7 @@ import { catalog } from './emoji.js';
 import { emojiElement } from './emoji_element.js';
 import { Parser } from './parser.js';
 import { imported } from '../lib/download.js';
+import { isRightToLeft, t } from '../languages/translate.js';
 
 /** @typedef {import('./parser.js').Token} Token */
 /** @typedef {HTMLElement | string} Piece */
@@ -36,10 +37,10 @@ export function labelledLink(link, label) {
 export function codeBlock({ content, info: language }) {
   const code = make('code', {}, content);
   if (language) imported(() => import('./highlight.js')).then(({ highlight }) => highlight(code, language), () => {}); // else it stays plain
-  return make('div', { class: 'code-block' },
+  return make('div', { class: 'code-block', ...isRightToLeft && { dir: 'ltr' } }, // or its button would decide the text's direction
     language ? make('span', { class: 'code-language' }, language) : null,
     make('pre', { tabindex: '0', dir: 'ltr' }, code),
-    make('button', { type: 'button', class: 'text-button copy', 'data-copies': 'code' }, 'Copy'));
+    make('button', { type: 'button', class: 'text-button copy', 'data-copies': 'code' }, t('Copy|verb')));
 }
 
 /** @param {string} code */

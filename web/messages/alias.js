@@ -2,6 +2,7 @@
 import { withoutControls } from '../lib/bidi.js';
 import { make } from '../lib/dom.js';
 import { markedNodes } from '../markup/markdown.js';
+import { tParts } from '../languages/translate.js';
 
 const NAME_MAX = 80; // code points
 
@@ -14,5 +15,5 @@ export function aliasElement({ layout }) {
   const name = typeof username === 'string' ? [...withoutControls(username)].slice(0, NAME_MAX).join('').trim() : '';
   const code = typeof emoji === 'string' && /^:?([a-z0-9_+-]{1,62}):?$/.exec(emoji)?.[1];
   if (!name && !code) return null;
-  return make('div', { class: 'alias' }, ...code ? markedNodes(`:${code}:`, {}) : [], ...name ? [' as ', make('bdi', {}, name)] : []);
+  return make('div', { class: 'alias' }, ...code ? markedNodes(`:${code}:`, {}) : [], ...name ? [' ', ...tParts('as {name}|the alias under which a bot writes', { name: make('bdi', {}, name) })] : []);
 }

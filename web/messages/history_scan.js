@@ -1,7 +1,7 @@
 // Finds the messages in a range of a channel. A sequence is also taken by each reaction, edit, deletion and change
 // of members, so the difference of two sequences is not a number of messages.
-import { plural } from '../lib/format.js';
 import { editorOf, isPlain } from '../lib/story.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} Message */
 /**
@@ -57,6 +57,6 @@ export async function scanHistory(client, channelId, after, last) {
  * @param {Scan} scan
  */
 export function countText({ messages, isWhole }) {
-  if (isWhole) return plural(messages.length, 'message');
-  return messages.length > 0 ? `at least ${plural(messages.length, 'message')}` : 'an unknown number of messages';
+  if (isWhole) return tn('{count} message', '{count} messages', messages.length);
+  return messages.length > 0 ? tn('at least {count} message', 'at least {count} messages', messages.length) : t('an unknown number of messages');
 }

@@ -1,5 +1,6 @@
 // Asks where in the open channel to go: to a date, the first unread message, the beginning or the end.
 import { make } from '../lib/dom.js';
+import { t } from '../languages/translate.js';
 
 /** @param {Date} date as the value of a date field */
 const dateValue = (date) => new Date(date.getTime() - date.getTimezoneOffset() * 60000).toISOString().slice(0, 10);
@@ -10,11 +11,11 @@ export function showJumpDialog(timeline) {
   if (document.querySelector('#jump-dialog')) return;
   const today = dateValue(new Date());
   const field = make('input', { type: 'date', id: 'jump-date', required: '', max: today, value: today, autofocus: '' });
-  /** @type {Record<string, (() => void) | null>} */
+  /** @type {Record<string, {label: string, go: () => void}>} */
   const places = {
-    'First unread message': timeline.hasUnread ? () => timeline.toUnread() : null,
-    'Oldest message': () => timeline.toTime(0),
-    'Newest message': () => timeline.showLatest(),
+    ...timeline.hasUnread && { unread: { label: t('First unread message'), go: () => timeline.toUnread() } },
+    oldest: { label: t('Oldest message'), go: () => timeline.toTime(0) },
+    newest: { label: t('Newest message'), go: () => timeline.showLatest() },
   };
   const dialog = make('dialog', { id: 'jump-dialog', 'aria-labelledby': 'jump-dialog-title' });
   /** @type {(label: string, value: string) => HTMLElement} */
@@ -24,17 +25,17 @@ export function showJumpDialog(timeline) {
     return button;
   };
   dialog.append(make('form', { method: 'dialog' },
-    make('h2', { id: 'jump-dialog-title' }, 'Jump to'),
-    make('div', { class: 'jump-places' }, ...Object.keys(places).filter((label) => places[label]).map((label) => closer(label, label))),
-    make('div', { class: 'field' }, make('label', { for: 'jump-date' }, 'Date'), field),
+    make('h2', { id: 'jump-dialog-title' }, t('Jump to')),
+    make('div', { class: 'jump-places' }, ...Object.entries(places).map(([value, { label }]) => closer(label, value))),
+    make('div', { class: 'field' }, make('label', { for: 'jump-date' }, t('Date')), field),
     make('menu', {},
-      make('li', {}, closer('Cancel', '')),
-      make('li', {}, make('button', { type: 'submit', class: 'button primary', value: 'date' }, 'Go to the date')))));
+      make('li', {}, closer(t('Cancel'), '')),
+      make('li', {}, make('button', { type: 'submit', class: 'button primary', value: 'date' }, t('Go to the date'))))));
   dialog.addEventListener('close', () => {
     dialog.remove();
     if (timeline.channelId !== channelId) return;
     if (dialog.returnValue === 'date') timeline.toTime(new Date(`${field.value}T00:00`).getTime()); // local midnight
-    else places[dialog.returnValue]?.();
+    else places[dialog.returnValue]?.go();
   });
   document.body.append(dialog);
   dialog.showModal();

@@ -20,6 +20,7 @@ import { History } from './history.js';
 import { PREVIEWS_MAX, keyOf, linkedPlaces } from './message_links.js';
 import { placeOf } from './message_rows.js';
 import { attributedWords, dayAndTime } from './message_view.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {{href: string, authorId: string, unixMs: number, label: string, words: string, isReply: boolean, photos: StoredFile[]}} Card */
 /** @typedef {import('../raftogram.js').StoredFile} StoredFile */
@@ -42,8 +43,8 @@ const UNCHANGED_PAUSE_MS = 30000; // the list of channels does not report every 
 
 // A forward would be empty without its preview.
 const NOTES = {
-  unavailable: 'This message is not available to you. It may be private or deleted.',
-  waiting: 'This message is shown once you are connected.',
+  unavailable: t('This message is not available to you. It may be private or deleted.'),
+  waiting: t('This message is shown once you are connected.'),
 };
 
 /**
@@ -256,7 +257,7 @@ export class LinkPreviews {
 function cardElement({ href, authorId, unixMs, label, words, isReply, photos }) {
   return make('a', { class: 'link-preview', href },
     make('span', { class: 'link-preview-head' }, avatar(authorId), nameElement(authorId, { className: 'quote-author' }), ' ',
-      make('span', { class: 'link-preview-place', title: fullTime(new Date(unixMs)) }, make('bdi', {}, label), ` · ${dayAndTime(unixMs)}`, isReply ? ' · In a thread' : null)), ' ',
+      make('span', { class: 'link-preview-place', title: fullTime(new Date(unixMs)) }, make('bdi', {}, label), ` · ${dayAndTime(unixMs)}`, isReply ? ` · ${t('In a thread')}` : null)), ' ',
     make('span', { class: 'link-preview-words', dir: 'auto' }, ...withCustomEmoji(words)),
     photos.length > 0 ? make('div', { inert: '' }, attachmentsElement(photos)) : null); // a click leads to the message
 }

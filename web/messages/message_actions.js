@@ -14,6 +14,7 @@ import { onDemand } from '../lib/on_demand.js';
 import { withPending } from './pending_changes.js';
 import { authorOf, threads } from '../lib/story.js';
 import { isInField, isShortcutAllowed, placeFocus } from '../lib/typing_focus.js';
+import { t } from '../languages/translate.js';
 
 const COPIED_MS = 1500;
 const KEYS = { e: 'edit', r: 'reply', q: 'quote', t: 'thread', u: 'unread', '+': 'react', c: 'copy', f: 'forward', p: 'pin', s: 'save', Delete: 'delete' };
@@ -47,7 +48,7 @@ export async function copyBy(button, text) {
   const [label, ...children] = [button.getAttribute('aria-label'), ...button.childNodes];
   button.dataset.says = 'true';
   button.removeAttribute('aria-label');
-  button.replaceChildren(isCopied ? 'Copied' : 'Not copied');
+  button.replaceChildren(isCopied ? t('Copied') : t('Not copied'));
   setTimeout(() => {
     delete button.dataset.says;
     if (label !== null) button.setAttribute('aria-label', label);
@@ -205,7 +206,7 @@ export class MessageActions {
     const { message } = viewOf(row);
     const choice = await this.#asking(row, 'action-sheet', chooseAction(row, viewOf(row), photo));
     const copied = { copy: linkTo(row), 'copy-text': message.text }[choice?.action];
-    if (copied) toast(await copyText(copied) ? 'Copied' : 'Not copied');
+    if (copied) toast(await copyText(copied) ? t('Copied') : t('Not copied'));
     else if (choice?.verb) exportPhoto(photo, choice.verb);
     else if (choice?.reaction) this.#react(row, choice.reaction);
     else if (choice?.action) this.#run(choice.action, row);
@@ -214,13 +215,12 @@ export class MessageActions {
   async #delete(row) {
     const { message } = viewOf(row);
     const isOwn = this.#rows.isByUser(row);
-    const files = message.files?.length > 0 ? ', with its files' : '';
     placeFocus(row.element); // the dialog returns the focus here
     const isConfirmed = await this.#asking(row, 'confirm-dialog', confirmed({
-      title: isOwn ? 'Delete your message?' : `Delete the message of ${nameText(authorOf(message))}?`,
-      text: `It is deleted for everybody${files}. This cannot be undone.`,
+      title: isOwn ? t('Delete your message?') : t('Delete the message of {name}?', { name: nameText(authorOf(message)) }),
+      text: message.files?.length > 0 ? t('It is deleted for everybody, with its files. This cannot be undone.') : t('It is deleted for everybody. This cannot be undone.'),
       quote: attributedWords(viewOf(row)),
-      action: 'Delete',
+      action: t('Delete'),
     }));
     if (!isConfirmed) return;
     if (isOwn) this.#rows.keepErased(row, viewOf(row).message.text ?? '');

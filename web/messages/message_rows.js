@@ -5,6 +5,7 @@ import { fillMessage, memberChangeElement, messageElement } from './message_view
 import { references } from '../references.js';
 import { authorOf, isMemberChange, threads } from '../lib/story.js';
 import { placeFocus } from '../lib/typing_focus.js';
+import { t } from '../languages/translate.js';
 
 /**
  * @typedef {object} Row
@@ -138,7 +139,7 @@ export class MessageRows {
     const canDelete = (this.#allows('retract') && this.isByUser(row)) || this.#allows('moderate');
     const isQuoting = target > 0 && target !== thread && !view.isDeleted;
     const flags = this.flagsOf(sequence);
-    const keeping = { pin: flags && this.#allows('curate') && (flags.isPinned ? 'Unpin' : 'Pin'), save: flags && (flags.isSaved ? 'Remove from saved' : 'Save for later') };
+    const keeping = { pin: flags && this.#allows('curate') && (flags.isPinned ? t('Unpin') : t('Pin|verb')), save: flags && (flags.isSaved ? t('Remove from saved') : t('Save for later')) };
     const root = thread ? 0 : Number(message.threadSequence ?? 0);
     if (view.isDeleted) this.discard(row);
     const previews = fillMessage(element, {
@@ -146,7 +147,7 @@ export class MessageRows {
       place: { channelId: transcript.channelId },
       isOwn: this.#memory.isOwn(message),
       may: { answer: canSend, post: this.#allows('post'), edit: canEdit, delete: canDelete, isInThread: thread > 0, hasThreads: threads.areApart(), shortcut: this.hasShortcuts, ...keeping },
-      flags: [this.titleOf(sequence) !== message.text && this.titleOf(sequence), this.#originOf(row), flags?.isPinned && 'Pinned', flags?.isSaved && 'Saved for later'].filter(Boolean).join(' · '),
+      flags: [this.titleOf(sequence) !== message.text && this.titleOf(sequence), this.#originOf(row), flags?.isPinned && t('Pinned|message'), flags?.isSaved && t('Saved for later|message')].filter(Boolean).join(' · '),
       me: this.#person.name,
       quote: isQuoting ? { ...transcript.quoteOf(target), link: (root ? threadHash : messageHash)(transcript.channelId, root || target), isThread: root > 0 } : null,
       threadLink: sequence === thread || message.threadSequence ? '' : threadHash(transcript.channelId, sequence),
@@ -162,9 +163,11 @@ export class MessageRows {
   #originOf({ message: { interaction, aboutChannelId }, transcript }) {
     const channelId = interaction?.channelId ?? aboutChannelId;
     if (!channelId || channelId === transcript.channelId) return '';
-    const what = !interaction ? 'Private answer' : interaction.command ? 'Command' : 'Button';
     const { name, isPrivate = isPrivateId(channelId) } = this.#channelOf(channelId) ?? {};
-    return `${what} in ${labelOf({ name: name || (isPrivate ? 'a private conversation' : channelId), isPrivate })}`;
+    const channel = (name || !isPrivate) && labelOf({ name: name || channelId, isPrivate });
+    if (!interaction) return channel ? t('Private answer in {channel}', { channel }) : t('Private answer in a private conversation');
+    if (interaction.command) return channel ? t('Command in {channel}', { channel }) : t('Command in a private conversation');
+    return channel ? t('Button in {channel}', { channel }) : t('Button in a private conversation');
   }
 
   /**

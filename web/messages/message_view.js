@@ -6,7 +6,7 @@ import { directory } from '../people/directory.js';
 import { icon, make, perFrame, setText } from '../lib/dom.js';
 import { setExcerpt, withCustomEmoji } from '../markup/emoji_element.js';
 import { filesExcerpt } from '../files/file_words.js';
-import { byteCount, clockTime, dayName, dayNumber, fullTime, plural } from '../lib/format.js';
+import { byteCount, clockTime, dayName, dayNumber, fullTime } from '../lib/format.js';
 import { groupMention } from '../groups/group_mentions.js';
 import { isGuest } from '../guests/guests.js';
 import { markedNodes, plainText } from '../markup/markdown.js';
@@ -19,12 +19,14 @@ import { cut } from '../lib/text.js';
 import { placeFocus } from '../lib/typing_focus.js';
 import { afterChange } from '../store/effects.js';
 import { tab } from '../store/state.js';
+import { isRightToLeft, locale, t, tParts, tn } from '../languages/translate.js';
 
 const GROUP_MS = 5 * 60 * 1000; // consecutive messages of one author within this time are grouped
 const QUOTED_MAX = 120; // characters of a quoted message
 const EXCERPT_MAX = 1000; // UTF-16 units of an excerpt: one character may have any number
 const EXCERPT_SOURCE_MAX = 65536; // UTF-16 units that it is made of: a mark may end far beyond it
 const TEXT_MAX = 4000; // UTF-16 units shown of a long message until it is expanded
+const NOTE_DIR = isRightToLeft ? 'rtl' : null; // keeps a note in a text from deciding its direction
 const LINK_WITH_PLACE = /#[^\s/#]+\/\d/; // a first sieve for links to messages
 const SIGN_PART = String.raw`[\p{Emoji_Modifier}\u200d\ufe0f\p{Extended_Pictographic}]`;
 // The lookahead keeps a run of signs whole. Without it, a text that does not match is tried in every division.
@@ -92,16 +94,16 @@ function contentOf(message, me) {
   const content = make('div', { class: 'text', dir: 'auto' });
   if (text === null) {
     content.classList.add('is-note');
-    content.textContent = `Data for a program (${byteCount(payloadBytes(message).length)}). It cannot be shown here.`;
+    content.textContent = t('Data for a program ({size}). It cannot be shown here.', { size: byteCount(payloadBytes(message).length) });
   } else if (text === '') {
     content.classList.add('is-note');
-    content.textContent = 'An empty message';
+    content.textContent = t('An empty message');
   } else if (text.length <= TEXT_MAX) {
     content.append(...textNodes(text, me, { mentioned }));
     content.classList.toggle('is-large', text.length < 60 && ONLY_SIGNS.test(text));
   } else {
     content.append(...textNodes(cut(text, { unitsMax: TEXT_MAX }), me, { isCut: true, mentioned }), '…');
-    const more = make('button', { type: 'button', class: 'text-button' }, 'Show all of it');
+    const more = make('button', { type: 'button', class: 'text-button', dir: NOTE_DIR }, t('Show all of it'));
     more.addEventListener('click', () => {
       placeFocus(content.closest('.message')); // the button goes
       const note = content.querySelector(':scope > .edited');
@@ -114,8 +116,8 @@ function contentOf(message, me) {
 
 // Where a deleted message was. Its author, in this page, can have the text back.
 function tombstone(isErased) {
-  const content = make('div', { class: 'text is-note' }, 'This message was deleted.');
-  if (isErased) content.append(' ', make('button', { type: 'button', class: 'text-button', 'data-action': 'restore' }, 'Write it again'));
+  const content = make('div', { class: 'text is-note' }, t('This message was deleted.'));
+  if (isErased) content.append(' ', make('button', { type: 'button', class: 'text-button', 'data-action': 'restore' }, t('Write it again')));
   return content;
 }
 
@@ -131,20 +133,21 @@ export function excerptOf(text, charactersMax = QUOTED_MAX, mentioned = undefine
 
 // Returns the beginning of a message in one line: of its text, or else of the names of its files.
 export function wordsOf(message, charactersMax = QUOTED_MAX) {
-  const text = textOf(message) ?? 'data';
+  const text = textOf(message) ?? t('data|a message that is not text');
   return text === '' && message.files?.length > 0 ? withoutControls(filesExcerpt(message.files)) : excerptOf(text, charactersMax, message.mentioned);
 }
 
 // The same for a place that names the author: it also names anybody else who has sent or edited the text.
 export function attributedWords({ message, editorId }, charactersMax = QUOTED_MAX) {
-  const note = (verb, userId) => (userId ? `(${verb} by ${nameText(userId)}) ` : '');
-  return note('sent', !isReminder(message) && message.senderId) + note('edited', editorId) + wordsOf(message, charactersMax);
+  const words = wordsOf(message, charactersMax);
+  const text = editorId ? t('(edited by {name}) {text}', { name: nameText(editorId), text: words }) : words;
+  return !isReminder(message) && message.senderId ? t('(sent by {name}) {text}', { name: nameText(message.senderId), text }) : text;
 }
 
 // The same of a Quote of transcript.js.
 export function quoteWords({ view, isGone }) {
-  if (!view) return isGone ? 'a message that is no longer available' : 'an earlier message';
-  if (view.isDeleted) return 'a deleted message';
+  if (!view) return isGone ? t('a message that is no longer available') : t('an earlier message');
+  if (view.isDeleted) return t('a deleted message');
   return attributedWords(view);
 }
 
@@ -163,10 +166,10 @@ function quoteOf(quote, words) {
   const excerpt = make('bdi', {}, ...withCustomEmoji(words));
   if (words.includes('@') || view?.editorId || view?.message.senderId) quotes.set(excerpt, quote);
   const author = view && !view.isDeleted && !isThread ? nameElement(authorOf(view.message), { className: 'quote-author' }) : null;
-  return make('a', { class: 'quote', href: link }, isThread ? 'In a thread:' : author, ' ', excerpt);
+  return make('a', { class: 'quote', href: link }, isThread ? t('In a thread:') : author, ' ', excerpt);
 }
 
-export const editorNote = (editorId) => [' by ', nameElement(editorId)];
+export const editorNote = (editorId) => tParts('edited by {name}', { name: nameElement(editorId) });
 
 // The current text. An edit by somebody else is not presented as the author's words.
 function editedContent({ message, versions, editorId }, me) {
@@ -174,16 +177,16 @@ function editedContent({ message, versions, editorId }, me) {
   // Bolt's assistants keep their context in the metadata of their greeting, by an edit that changes no text.
   const isUnchanged = Boolean(message.layout) && versions.every((version) => textOf(version) === textOf(message));
   if (versions.length === 0 || isUnchanged) return content.hasChildNodes() ? content : null;
-  const note = make('span', { class: 'edited', title: fullTime(new Date(Number(versions.at(-1).timestampUnixMs))) }, 'edited');
-  if (editorId) note.append(...editorNote(editorId));
+  const note = make('span', { class: 'edited', dir: NOTE_DIR, title: fullTime(new Date(Number(versions.at(-1).timestampUnixMs))) },
+    ...editorId ? editorNote(editorId) : [t('edited|message')]);
   // A line of its own is beyond the reach of the text's direction controls.
   note.classList.toggle('is-apart', editorId !== '' || hasDirectionControls(message.text ?? ''));
   content.append(' ', note);
   return content;
 }
 
-const shortTime = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric', hour: 'numeric', minute: '2-digit' });
-const datedTime = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short' });
+const shortTime = new Intl.DateTimeFormat(locale, { month: 'short', day: 'numeric', hour: 'numeric', minute: '2-digit' });
+const datedTime = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
 
 export function dayAndTime(unixMs) {
   const [date, now] = [new Date(unixMs), new Date()];
@@ -206,9 +209,9 @@ afterChange(() => tab.polls, () => {
 function threadLinkOf({ count, hasMore, authorIds, lastUnixMs, unread }, href) {
   return make('a', { class: 'thread-link', href },
     ...authorIds.map((authorId) => avatar(authorId)),
-    make('span', { class: 'thread-count' }, hasMore ? `${count.toLocaleString()}+ replies` : plural(count, 'reply', 'replies')),
-    unread > 0 ? make('span', { class: 'count' }, `${unread.toLocaleString()} new`) : null,
-    hasMore ? null : make('span', { class: 'thread-last' }, ` Last reply ${dayAndTime(lastUnixMs)}`));
+    make('span', { class: 'thread-count' }, hasMore ? tn('{count}+ replies', '{count}+ replies', count) : tn('{count} reply', '{count} replies', count)),
+    unread > 0 ? make('span', { class: 'count' }, tn('{count} new|replies', '{count} new|replies', unread)) : null,
+    hasMore ? null : make('span', { class: 'thread-last' }, ` ${t('Last reply {time}', { time: dayAndTime(lastUnixMs) })}`));
 }
 
 const action = (name, label, key, attributes = {}) => make('button',
@@ -226,16 +229,16 @@ function actionsOf(key, may, hasVersions) {
 
 function makeActions(may, hasVersions) {
   const inChannel = (...args) => (may.isInThread ? null : action(...args));
-  const answers = may.answer && may.hasThreads ? [inChannel('thread', 'Reply in thread', 'R'), may.post ? inChannel('quote', 'Quote in the channel', 'Q') : null]
-    : [may.post ? inChannel('reply', 'Reply', 'R') : null, inChannel('thread', 'Open the thread', 'T')];
-  return make('div', { class: 'actions', role: 'group', 'aria-label': 'Actions' },
-    may.answer ? action('react', 'React', '+', OPENS_DIALOG) : null, ...answers, may.edit ? action('edit', 'Edit', 'E') : null,
-    hasVersions ? action('versions', 'Earlier versions', '', OPENS_DIALOG) : null, action('copy', 'Copy link', 'C'),
-    action('forward', 'Forward', 'F', OPENS_DIALOG),
-    may.save ? action('remind', 'Remind me', '', OPENS_DIALOG) : null,
+  const answers = may.answer && may.hasThreads ? [inChannel('thread', t('Reply in thread'), 'R'), may.post ? inChannel('quote', t('Quote in the channel'), 'Q') : null]
+    : [may.post ? inChannel('reply', t('Reply|verb'), 'R') : null, inChannel('thread', t('Open the thread'), 'T')];
+  return make('div', { class: 'actions', role: 'group', 'aria-label': t('Actions') },
+    may.answer ? action('react', t('React'), '+', OPENS_DIALOG) : null, ...answers, may.edit ? action('edit', t('Edit'), 'E') : null,
+    hasVersions ? action('versions', t('Earlier versions'), '', OPENS_DIALOG) : null, action('copy', t('Copy link'), 'C'),
+    action('forward', t('Forward|verb'), 'F', OPENS_DIALOG),
+    may.save ? action('remind', t('Remind me'), '', OPENS_DIALOG) : null,
     may.save ? action('save', may.save, 'S') : null, may.pin ? action('pin', may.pin, 'P') : null,
-    may.shortcut ? action('shortcut', 'App shortcuts', '', OPENS_DIALOG) : null,
-    inChannel('unread', 'Mark as unread', 'U'), may.delete ? action('delete', 'Delete', 'Del', OPENS_DIALOG) : null);
+    may.shortcut ? action('shortcut', t('App shortcuts'), '', OPENS_DIALOG) : null,
+    inChannel('unread', t('Mark as unread'), 'U'), may.delete ? action('delete', t('Delete'), t('Del|key'), OPENS_DIALOG) : null);
 }
 
 export function messageElement(message) {
@@ -256,11 +259,13 @@ export function messageElement(message) {
 // A JOINED or LEFT message, as one quiet line.
 export function memberChangeElement({ sequence, kind, authorId, text: memberId = '', timestampUnixMs }) {
   const date = new Date(Number(timestampUnixMs));
-  const words = authorId === memberId ? [kind === 'JOINED' ? ' joined' : ' left']
-    : [kind === 'JOINED' ? ' added ' : ' removed ', nameElement(memberId)];
+  const name = nameElement(authorId);
+  const member = authorId !== memberId && nameElement(memberId);
+  const words = !member ? (kind === 'JOINED' ? tParts('{name} joined', { name }) : tParts('{name} left', { name }))
+    : kind === 'JOINED' ? tParts('{name} added {member}', { name, member }) : tParts('{name} removed {member}', { name, member });
   return make('li', { class: 'message member-change', 'data-sequence': sequence, tabindex: '-1' },
     icon(kind === 'JOINED' ? 'invite' : 'leave'),
-    make('p', {}, nameElement(authorId), ...words, ' ', make('time', { datetime: date.toISOString(), title: fullTime(date) }, dayAndTime(date))));
+    make('p', {}, ...words, ' ', make('time', { datetime: date.toISOString(), title: fullTime(date) }, dayAndTime(date))));
 }
 
 function streamBox({ channelId }, message, me) {
@@ -270,7 +275,7 @@ function streamBox({ channelId }, message, me) {
 }
 
 function pendingNote({ note, discard }) {
-  const button = discard && make('button', { type: 'button', class: 'text-button' }, 'Discard');
+  const button = discard && make('button', { type: 'button', class: 'text-button' }, t('Discard'));
   button?.addEventListener('click', discard);
   return make('div', { class: 'message-status', role: 'status' }, icon('clock'), make('span', {}, note), button);
 }
@@ -315,7 +320,7 @@ export function fillMessage(element, { view, place, isOwn, may, me, quote, threa
   const shown = setParts(body.firstChild, [
     ['alias', mayHaveAlias(message) && version, () => aliasElement(message)],
     ['quote', quoted, () => quoteOf(quote, quoted)],
-    ['text', isDeleted ? `deleted ${isErased}` : !isRich && !message.isStreaming && version, () => (isDeleted ? tombstone(isErased) : editedContent(view, me))],
+    ['text', isDeleted ? `deleted-${isErased}` : !isRich && !message.isStreaming && version, () => (isDeleted ? tombstone(isErased) : editedContent(view, me))],
     ['stream', Boolean(message.isStreaming), () => streamBox(place, message, me)],
     ['blocks', isRich, () => make('div', { class: 'bot-layout' })], // it outlasts edits, with what was typed into it
     ['files', message.files?.length > 0, () => attachmentsElement(message.files)],
@@ -338,7 +343,7 @@ export function fillMessage(element, { view, place, isOwn, may, me, quote, threa
 }
 
 const dayButton = (date) => make('button',
-  { type: 'button', tabindex: '-1', 'data-action': 'jump', title: 'Jump to a date (J)', ...OPENS_DIALOG }, dayName(date), icon('calendar'));
+  { type: 'button', tabindex: '-1', 'data-action': 'jump', title: t('Jump to a date (J)'), ...OPENS_DIALOG }, dayName(date), icon('calendar'));
 
 // Groups a message with the previous one, and gives it a line for a day or for "New". An action (/me) needs its
 // author's name, and without that line a message's actions would cover the first of its blocks' buttons.
@@ -355,21 +360,24 @@ export function arrange(element, message, previous, { isUnreadStart = false, isI
   element.querySelector(':scope > .divider')?.remove();
   if (!isNewDay && !isUnreadStart) return;
   const divider = make('div', { class: 'divider' },
-    !isNewDay ? null : isInThread ? make('span', {}, dayName(date)) : dayButton(date), isUnreadStart ? make('span', { class: 'divider-new' }, 'New') : null);
+    !isNewDay ? null : isInThread ? make('span', {}, dayName(date)) : dayButton(date), isUnreadStart ? make('span', { class: 'divider-new' }, t('New|messages below this line')) : null);
   divider.classList.toggle('day', isNewDay);
   divider.classList.toggle('unread', isUnreadStart);
   element.prepend(divider);
 }
 
-const CHANGES = { EDIT: 'Edit of', DELETE: 'Deletion of', REACTION: 'Reaction to' };
+/** @type {Record<string, (text: Node, isQuoted: boolean) => (string | Node)[]>} */
+const CHANGES = {
+  EDIT: (text, isQuoted) => (isQuoted ? tParts('Edit of “{text}”', { text }) : tParts('Edit of {text}|"a deleted message", not inflected', { text })),
+  DELETE: (text, isQuoted) => (isQuoted ? tParts('Deletion of “{text}”', { text }) : tParts('Deletion of {text}|"a deleted message", not inflected', { text })),
+  REACTION: (text, isQuoted) => (isQuoted ? tParts('Reaction to “{text}”', { text }) : tParts('Reaction to {text}|"a deleted message", not inflected', { text })),
+};
 
 // Says in the element of a failed change which message it is about. `quote`: a Quote of transcript.js.
 export function showTarget(element, { kind }, quote) {
-  const words = quoteWords(quote);
   const link = element.querySelector('.quote');
-  const lead = `${CHANGES[kind]} `;
-  const [open, close] = quote.view && !quote.view.isDeleted ? '“”' : ['', ''];
-  if (link.textContent !== lead + open + words + close) link.replaceChildren(lead + open, make('bdi', {}, words), close);
+  const line = make('span', {}, ...CHANGES[kind](make('bdi', {}, quoteWords(quote)), quote.view && !quote.view.isDeleted));
+  if (link.textContent !== line.textContent) link.replaceChildren(...line.childNodes);
 }
 
 // An entry of the outbox: {authorId, kind, text, createdMs, clientMessageId}. How far it got follows by

@@ -1,4 +1,5 @@
 // The user's edits, deletions and reactions that wait in the outbox, laid over the messages that they are about.
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('./transcript.js').View} View */
 /**
@@ -15,7 +16,7 @@
  */
 /** @typedef {{note: string, editId?: string, isDeletion: boolean, discard?: () => void}} Pending */
 
-const NOUNS = { EDIT: 'Edit', DELETE: 'Deletion', REACTION: 'Reaction' };
+const LEADS = { EDIT: t('Edit pending.'), DELETE: t('Deletion pending.'), REACTION: t('Reaction pending.') };
 
 /** Of the open channel, in the order of sending. compose/outbox_view.js sets them. */
 export const pending = { changes: /** @type {Change[]} */ ([]) };
@@ -52,6 +53,6 @@ export function withPending(view, channelId, { withNewest = false } = {}) {
     ...view,
     message: edit ? { ...view.message, text: edit.text, mentioned: undefined } : view.message,
     reactions,
-    pending: note ? { note: `${NOUNS[main?.kind ?? 'REACTION']} pending. ${note}`, editId: edit?.clientMessageId, isDeletion: Boolean(deletion), discard: main?.discard } : undefined,
+    pending: note ? { note: `${LEADS[main?.kind ?? 'REACTION']} ${note}`, editId: edit?.clientMessageId, isDeletion: Boolean(deletion), discard: main?.discard } : undefined,
   };
 }

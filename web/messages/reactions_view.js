@@ -5,6 +5,7 @@ import { make, perFrame, setText } from '../lib/dom.js';
 import { withCustomEmoji } from '../markup/emoji_element.js';
 import { speakerText } from '../people/names.js';
 import { afterChange } from '../store/effects.js';
+import { commaList, tn } from '../languages/translate.js';
 
 /** @typedef {import('./transcript.js').View['reactions']} Reactions */
 
@@ -17,8 +18,9 @@ const reactionOf = new WeakMap();
 /** @param {Element} button */
 function label(button) {
   const { text = '', people = [] } = reactionOf.get(button) ?? {};
-  const listed = people.slice(0, NAMED_MAX).map(speakerText).join(', ') +
-    (people.length > NAMED_MAX ? ` and ${people.length - NAMED_MAX} more` : '');
+  const names = commaList(people.slice(0, NAMED_MAX).map(speakerText));
+  const count = people.length - NAMED_MAX;
+  const listed = count > 0 ? tn('{names} and {count} more', '{names} and {count} more', count, { names, count }) : names;
   button.setAttribute('aria-label', `${withVisibleControls(text)} ${people.length}: ${listed}`);
   button.setAttribute('title', listed);
 }
@@ -53,5 +55,5 @@ export function showReactions(list, reactions, { me, mayReact }) {
   }
   for (const button of unused.values()) button.remove();
   const more = reactions.length - BUTTONS_MAX;
-  if (more > 0) list.append(make('span', { class: 'reactions-more' }, `and ${more.toLocaleString()} more`));
+  if (more > 0) list.append(make('span', { class: 'reactions-more' }, tn('and {count} more|reactions', 'and {count} more|reactions', more)));
 }

@@ -4,7 +4,7 @@
 import { isAttended, onReturn } from '../lib/attendance.js';
 import { make, part, setText } from '../lib/dom.js';
 import { setExcerpt } from '../markup/emoji_element.js';
-import { explain, plural } from '../lib/format.js';
+import { explain } from '../lib/format.js';
 import { messageBox, replyInAddress, scrollUpFor, threadInAddress } from './message_rows.js';
 import { attributedWords } from './message_view.js';
 import { Thread } from './thread.js';
@@ -23,6 +23,7 @@ import { tab } from '../store/state.js';
 import { afterChange, watch } from '../store/effects.js';
 import { overrides } from '../store/overrides.js';
 import { showTopDay } from './top_day.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {'link' | 'new' | 'top' | 'end'} Start `link`: the reply that the address names */
 
@@ -66,32 +67,32 @@ export class ThreadPanel {
   /** @type {HTMLInputElement} */
   #alsoInChannel = make('input', { type: 'checkbox', id: 'thread-also' });
   #alsoNote = make('small');
-  #also = make('label', { class: 'thread-also' }, this.#alsoInChannel, make('span', {}, 'Also send to the channel ', this.#alsoNote));
+  #also = make('label', { class: 'thread-also' }, this.#alsoInChannel, make('span', {}, `${t('Also send to the channel')} `, this.#alsoNote));
   #outbox = part('outbox');
   #count = make('span', { id: 'thread-count', role: 'status' });
   #channel = make('bdi', { id: 'thread-channel' }); // the panel may cover the channel's header
   #subject = make('bdi'); // the first message is often out of view
-  #gone = make('p', { class: 'thread-note' }, 'The message that began this thread is no longer available.');
-  #earlier = button({ class: 'text-button thread-button' }, 'Show the first replies', () => this.#restart('top'));
+  #gone = make('p', { class: 'thread-note' }, t('The message that began this thread is no longer available.'));
+  #earlier = button({ class: 'text-button thread-button' }, t('Show the first replies'), () => this.#restart('top'));
   #note = make('p', { class: 'thread-note', role: 'status' });
   #more = button({ class: 'text-button thread-button' }, '', () => this.#readMore());
   #content = make('div', { class: 'thread-content' });
-  #scroller = make('div', { class: 'thread-scroller', id: 'thread', tabindex: '0', role: 'group', 'aria-label': 'Messages of the thread' }, this.#content);
-  #standIn = button({ class: 'compose-stand-in', id: 'thread-stand-in' }, 'Reply in this thread', () => this.#write());
+  #scroller = make('div', { class: 'thread-scroller', id: 'thread', tabindex: '0', role: 'group', 'aria-label': t('Messages of the thread') }, this.#content);
+  #standIn = button({ class: 'compose-stand-in', id: 'thread-stand-in' }, t('Reply in this thread'), () => this.#write());
   #box = make('div', { class: 'thread-box' }, this.#also);
   #outage = make('div', { class: 'banner thread-outage', role: 'status' });
   #panel = new Panel({
     name: 'thread',
     kind: 'thread',
-    title: ['Thread ', this.#channel],
+    title: [`${t('Thread')} `, this.#channel],
     subtitle: make('p', {}, this.#count, this.#subject),
     actions: [this.#follow],
     content: [this.#outage, this.#scroller, this.#box],
     onDismiss: () => this.#leave(),
   });
 
-  #notice = new TimelineBar('thread-notice', this.#scroller, { Close: () => this.#notice.show('') });
-  #unreadBar = new TimelineBar('thread-unread-bar', this.#scroller, { 'Go to the first': () => this.#restart('new'), 'Mark as read': () => this.#readAll() });
+  #notice = new TimelineBar('thread-notice', this.#scroller, [t('Close'), () => this.#notice.show('')]);
+  #unreadBar = new TimelineBar('thread-unread-bar', this.#scroller, [t('Go to the first|unread message'), () => this.#restart('new')], [t('Mark as read'), () => this.#readAll()]);
 
   /**
    * @param {object} options
@@ -255,7 +256,7 @@ export class ThreadPanel {
     this.#also.hidden = !this.#attention.isOn || !this.#composer.isAllowed || messageBox.isBesideThread;
     this.#alsoInChannel.disabled = Boolean(posting || replying);
     this.#alsoInChannel.checked = !posting && (Boolean(replying) || isChosen);
-    setText(this.#alsoNote, posting || (replying && 'Here your replies always show in the channel.'));
+    setText(this.#alsoNote, posting || (replying && t('Here your replies always show in the channel.')));
   }
 
   /** @param {number} root */
@@ -335,7 +336,7 @@ export class ThreadPanel {
     if (start === 'link') {
       const linked = thread.rows.find(({ sequence }) => sequence >= this.#reply);
       if (linked?.sequence === this.#reply) linked.element.classList.add('is-marked');
-      else this.#notice.show('That reply is not available. It may have been deleted.');
+      else this.#notice.show(t('That reply is not available. It may have been deleted.'));
       scroller.scrollTop = linked ? linked.element.offsetTop - scroller.clientHeight / 3 : scroller.scrollHeight;
       if (linked && unread) scroller.scrollTop -= scrollUpFor(unread.element, linked.element, scroller);
     } else if (start === 'top') {
@@ -348,7 +349,7 @@ export class ThreadPanel {
   #toggleFollow() {
     const thread = this.#thread;
     if (!thread) return;
-    const failure = thread.isFollowed ? 'You are still following the thread' : 'You are not following the thread yet';
+    const failure = thread.isFollowed ? t('You are still following the thread') : t('You are not following the thread yet');
     this.#attention.attempt(failure, () => followThread(this.#timeline.channelId ?? '', thread.sequence, !thread.isFollowed));
   }
 
@@ -372,7 +373,7 @@ export class ThreadPanel {
     const seen = inChannel.map(({ sequence }) => sequence).filter((sequence) => sequence <= (this.#reading?.upTo ?? 0));
     if (seen.length > 0) this.#channels.sawReplies(this.#timeline.channelId, seen);
     const unread = Number(summary?.unread ?? 0);
-    this.#unreadBar.show(!isHeld ? '' : unread > 0 ? plural(unread, 'unread reply', 'unread replies') : 'Unread replies');
+    this.#unreadBar.show(!isHeld ? '' : unread > 0 ? tn('{count} unread reply', '{count} unread replies', unread) : t('Unread replies'));
   }
 
   #readAll() {
@@ -412,23 +413,24 @@ export class ThreadPanel {
     const hasEarlier = thread.listedAfter > 0;
     const isWhole = state === 'live' && !hasEarlier;
     const total = isWhole ? count : Math.max(count, Number(summary?.replyCount ?? 0));
-    const counted = isWhole || total > count ? plural(total, 'reply', 'replies') : `${count.toLocaleString()}+ replies`;
-    setText(this.#count, count > 0 ? counted : isWhole ? 'No replies yet' : '');
+    const counted = isWhole || total > count ? tn('{count} reply', '{count} replies', total) : tn('{count}+ replies', '{count}+ replies', count);
+    setText(this.#count, count > 0 ? counted : isWhole ? t('No replies yet') : '');
     const { channelId } = this.#timeline;
     setText(this.#channel, labelOf({ name: this.#channels.nameOf(channelId), isPrivate: this.#channels.isPrivate(channelId) }));
     const [first] = thread.rows;
     setExcerpt(this.#subject, thread.hasFirst ? this.#timeline.rows.titleOf(first.sequence) || attributedWords(first.transcript.viewOf(first.message)) : '');
     this.#lookForBots(thread);
-    setText(this.#note, state === 'loading' ? (tab.isConnected ? 'Loading…' : WAITING) : state === 'failed' ? `The replies could not be loaded: ${explain(/** @type {any} */ (thread.error))}.` : this.#isKept ? 'Not up to date' : '');
-    setText(this.#more, state === 'failed' ? 'Retry' : 'Show later replies');
+    setText(this.#note, state === 'loading' ? (tab.isConnected ? t('Loading…') : WAITING)
+      : state === 'failed' ? t('The replies could not be loaded: {reason}.', { reason: explain(/** @type {any} */ (thread.error)) }) : this.#isKept ? t('Not up to date') : '');
+    setText(this.#more, state === 'failed' ? t('Retry') : t('Show later replies'));
     this.#gone.hidden = thread.hasFirst || state === 'loading' || state === 'failed';
     this.#earlier.hidden = !hasEarlier;
     this.#more.hidden = state === 'loading' || state === 'live';
     this.#scroller.setAttribute('aria-busy', String(state === 'loading'));
     this.#follow.hidden = !this.#attention.isOn;
     this.#offerAlso();
-    setText(this.#follow, thread.isFollowed ? 'Unfollow' : 'Follow');
-    this.#follow.title = thread.isFollowed ? 'Stop getting new replies in your inbox' : 'Get new replies in your inbox';
+    setText(this.#follow, thread.isFollowed ? t('Unfollow') : t('Follow'));
+    this.#follow.title = thread.isFollowed ? t('Stop getting new replies in your inbox') : t('Get new replies in your inbox');
     if (this.#start && (state === 'live' || state === 'partial')) this.#place(thread);
     if (this.#isAtBottom) this.#stayAtBottom();
     else this.#measure();

@@ -9,7 +9,7 @@ import { isGuest } from '../guests/guests.js';
 import { isPrivateId } from '../people/channel_names.js';
 import { isAttended, onReturn } from '../lib/attendance.js';
 import { byId, make, perFrame, setText } from '../lib/dom.js';
-import { dayNumber, explain, plural } from '../lib/format.js';
+import { dayNumber, explain } from '../lib/format.js';
 import { movedTo } from '../make_private/moves.js';
 import { MessageRows, placeOf, scrollUpFor, messageBox, threadInAddress } from './message_rows.js';
 import { arrange, attributedWords } from './message_view.js';
@@ -28,6 +28,7 @@ import { place as open, tab } from '../store/state.js';
 import { redirect } from '../lib/trail.js';
 import { isProvisional } from '../people/new_directs.js';
 import { showTopDay } from './top_day.js';
+import { t, tn } from '../languages/translate.js';
 
 const PAGE = 50;
 const STEP = 20; // messages read at once while one scrolls: they are laid out in one frame
@@ -40,12 +41,11 @@ const ANNOUNCED_MAX = 5;
 const ANNOUNCED_MS = 1000;
 // By the reason for which the cluster refuses a channel. Another attempt would change nothing.
 const ABSENCES = {
-  CHANNEL_NOT_FOUND: 'There is no such channel. The link may be wrong, or the channel was deleted.',
-  CHANNEL_DELETED: 'This channel was deleted.',
-  REMOVED_FROM_CHANNEL: 'You are no longer a member of this conversation.',
+  CHANNEL_NOT_FOUND: t('There is no such channel. The link may be wrong, or the channel was deleted.'),
+  CHANNEL_DELETED: t('This channel was deleted.'),
+  REMOVED_FROM_CHANNEL: t('You are no longer a member of this conversation.'),
 };
-const NO_PERMISSION = 'You do not have permission to read this channel.';
-const NOT_KEPT = 'are not kept on this device. They will load when the connection is back.';
+const NO_PERMISSION = t('You do not have permission to read this channel.');
 const OVERDUE_MS = 3000;
 const EARLY_MAX = 1000; // live messages that wait for the opening
 
@@ -80,9 +80,9 @@ export class Timeline extends EventTarget {
   #error = byId('timeline-error');
   #jump = byId('jump-button');
   #announcer = byId('announcer');
-  #notice = new TimelineBar('timeline-notice', this.#region, { Close: () => this.#notice.show('') });
-  #unreadBar = new TimelineBar('unread-bar', this.#region, { 'Go to the first': () => this.toUnread(), 'Mark as read': () => this.#readAll() });
-  #missingBar = new TimelineBar('missing-bar', this.#region, {});
+  #notice = new TimelineBar('timeline-notice', this.#region, [t('Close'), () => this.#notice.show('')]);
+  #unreadBar = new TimelineBar('unread-bar', this.#region, [t('Go to the first|unread message'), () => this.toUnread()], [t('Mark as read'), () => this.#readAll()]);
+  #missingBar = new TimelineBar('missing-bar', this.#region);
   #scrolls = 0; // by the user
   #moves = 0; // counts the windows: responses for an earlier one are discarded
   #subscription = null;
@@ -187,11 +187,11 @@ export class Timeline extends EventTarget {
     this.close(isRestart);
     open.channelId = channelId;
     if (isProvisional(channelId)) {
-      this.#edge.textContent = 'This conversation has not started yet. You can already write.';
+      this.#edge.textContent = t('This conversation has not started yet. You can already write.');
       return;
     }
     this.#linked = sequence;
-    this.#edge.textContent = 'Loading…';
+    this.#edge.textContent = t('Loading…');
     this.#region.setAttribute('aria-busy', 'true');
     this.#people.show(channelId);
     const visit = this.#copy.visit(channelId, (tail, deleted) => this.#reread(tail, deleted));
@@ -286,7 +286,7 @@ export class Timeline extends EventTarget {
     this.#empty(channelId);
     open.isMissing = true;
     this.#again = () => this.open(channelId);
-    this.#edge.textContent = 'You are not a member of this conversation, or it was deleted.';
+    this.#edge.textContent = t('You are not a member of this conversation, or it was deleted.');
   }
 
   #empty(channelId) {
@@ -327,9 +327,9 @@ export class Timeline extends EventTarget {
     try {
       const sequence = await this.#transcript.history.firstFrom(timeUnixMs);
       const isShown = await this.#load(sequence > 0 ? { sequence, offset: 0, takesFocus: true } : null);
-      if (isShown && sequence === 0) this.#notice.show('There are no messages from that day on.');
+      if (isShown && sequence === 0) this.#notice.show(t('There are no messages from that day on.'));
     } catch (error) {
-      this.#notice.show(`That day could not be found: ${explain(error)}.`);
+      this.#notice.show(t('That day could not be found: {reason}.', { reason: explain(error) }));
     }
   }
 
@@ -337,7 +337,7 @@ export class Timeline extends EventTarget {
     this.#keptDivider = 0;
     const counting = this.#reading.markUnread(row, this.#latest);
     this.scheduleSettle();
-    await counting.catch((error) => this.#notice.show(`The unread messages could not be counted: ${explain(error)}.`));
+    await counting.catch((error) => this.#notice.show(t('The unread messages could not be counted: {reason}.', { reason: explain(error) })));
   }
 
   #readAll() {
@@ -527,9 +527,9 @@ export class Timeline extends EventTarget {
     byId('timeline-stale').hidden = !kept || !this.#isReady;
     byId('timeline-stale').classList.toggle('is-brief', this.#client.state === 'open');
     if (kept) this.#region.setAttribute('aria-busy', String(!outage.isOn));
-    if (!this.#isReady && this.#error.hidden && this.#items.length === 0) setText(this.#edge, outage.isOn ? `These messages ${NOT_KEPT}` : 'Loading…');
+    if (!this.#isReady && this.#error.hidden && this.#items.length === 0) setText(this.#edge, outage.isOn ? t('These messages are not kept on this device. They will load when the connection is back.') : t('Loading…'));
     const isWaiting = this.#items.length > 0 && (!this.#isReady || this.#isLoading.newer || (kept?.target?.isLink && !threadInAddress()));
-    this.#missingBar.show(isWaiting && outage.isOn ? `Some messages ${NOT_KEPT}` : '');
+    this.#missingBar.show(isWaiting && outage.isOn ? t('Some messages are not kept on this device. They will load when the connection is back.') : '');
   }
 
   // Replaces the window. `target`: {sequence, offset, isLink, isUnread, isSought, takesFocus}, or null for the end.
@@ -586,7 +586,7 @@ export class Timeline extends EventTarget {
     if (target?.takesFocus) placeFocus(item?.element);
     if (!target?.isLink) return;
     if (item?.sequence === target.sequence) this.#mark(item);
-    else this.#notice.show('That message is not available. It may have been deleted.');
+    else this.#notice.show(t('That message is not available. It may have been deleted.'));
   }
 
   // Ends the reads for the window. Returns the number of the next one.
@@ -631,7 +631,7 @@ export class Timeline extends EventTarget {
       this.#error.hidden = false;
       this.#error.classList.toggle('is-absence', absence !== '');
       byId('timeline-retry').hidden = absence !== '';
-      setText(byId('timeline-error-text'), absence || `The messages could not be loaded: ${explain(error)}.`);
+      setText(byId('timeline-error-text'), absence || t('The messages could not be loaded: {reason}.', { reason: explain(error) }));
       this.#edge.textContent = '';
     });
     this.#region.setAttribute('aria-busy', 'false');
@@ -870,12 +870,12 @@ export class Timeline extends EventTarget {
 
   #edgeText() {
     if (this.#hasFailed.older) return '';
-    if (this.#range.first > this.firstKept) return outage.isOn ? `Earlier messages ${NOT_KEPT}` : 'Loading earlier messages…';
+    if (this.#range.first > this.firstKept) return outage.isOn ? t('Earlier messages are not kept on this device. They will load when the connection is back.') : t('Loading earlier messages…');
     const from = this.#visibleFrom();
-    if (from > 1 && from >= this.firstKept) return 'Messages from before you joined are not visible to you.';
-    if (this.#items.length === 0) return this.#reachesEnd ? 'No message yet. Write the first one.' : 'Loading…';
-    if (this.firstKept > 1) return 'Earlier messages are no longer kept.';
-    return `This is where the ${this.#channelOf(this.#channelId)?.isDirect ? 'conversation' : 'channel'} begins.`;
+    if (from > 1 && from >= this.firstKept) return t('Messages from before you joined are not visible to you.');
+    if (this.#items.length === 0) return this.#reachesEnd ? t('No message yet. Write the first one.') : t('Loading…');
+    if (this.firstKept > 1) return t('Earlier messages are no longer kept.');
+    return this.#channelOf(this.#channelId)?.isDirect ? t('This is where the conversation begins.') : t('This is where the channel begins.');
   }
 
   // A message is read once it was on the screen of an attended tab.
@@ -895,8 +895,8 @@ export class Timeline extends EventTarget {
       reachesEnd: this.#reachesEnd,
       isWatched: isAttended() && clientHeight > 0 && !this.isCovered && !isBelowThread,
     });
-    setText(byId('jump-text'), this.#hasAsideBelow ? 'New private answer' : below > 0 ? plural(below, 'new message') : 'Latest messages');
-    this.#unreadBar.show(!isHeld ? '' : unread > 0 ? plural(unread, 'unread message') : 'Unread messages');
+    setText(byId('jump-text'), this.#hasAsideBelow ? t('New private answer') : below > 0 ? tn('{count} new message', '{count} new messages', below) : t('Latest messages'));
+    this.#unreadBar.show(!isHeld ? '' : unread > 0 ? tn('{count} unread message', '{count} unread messages', unread) : t('Unread messages'));
   }
 
   #savePlace() {

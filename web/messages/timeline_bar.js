@@ -9,10 +9,10 @@ export class TimelineBar {
   /**
    * @param {string} id
    * @param {HTMLElement} region the scrolled messages
-   * @param {Record<string, () => void>} actions by label
+   * @param {...[label: string, action: () => void]} actions
    */
-  constructor(id, region, actions) {
-    const buttons = Object.entries(actions).map(([label, action]) => {
+  constructor(id, region, ...actions) {
+    const buttons = actions.map(([label, action]) => {
       const button = make('button', { type: 'button', class: 'text-button' }, label);
       button.addEventListener('click', action);
       return button;

@@ -16,7 +16,7 @@ function versionElement(version, original) {
   return make('li', {},
     make('time', {}, fullTime(new Date(Number(version.timestampUnixMs)))), ' ',
     version === original ? senderNote(original) : null,
-    editorId ? make('span', { class: 'edited' }, ' · edited', ...editorNote(editorId)) : null,
+    editorId ? make('span', { class: 'edited' }, ' · ', ...editorNote(editorId)) : null,
     make('div', { class: 'text', dir: 'auto' }, ...textNodes(version.text ?? '', '', { mentioned: version.mentioned })));
 }
 

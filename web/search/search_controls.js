@@ -1,6 +1,7 @@
 // Opens the panel with the results of a search, which loads on demand.
 import { onDemand } from '../lib/on_demand.js';
 import { whileLoading } from '../lib/stand_in.js';
+import { t } from '../languages/translate.js';
 
 /**
  * @typedef {object} Parts
@@ -36,7 +37,7 @@ export class SearchControls {
 
   /** @param {string} words empty: shows the last results again */
   open(words) {
-    return whileLoading(withPanel, 'Search for', ({ SearchPanel }) => {
+    return whileLoading(withPanel, t('Search for'), ({ SearchPanel }) => {
       this.panel ??= new SearchPanel(this.#parts);
       this.panel.open(words);
     });

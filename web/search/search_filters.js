@@ -1,6 +1,7 @@
 // Finds the person of from: and the channel of in:.
 import { candidatesFor } from '../people/candidates.js';
 import { QueryError } from './search_query.js';
+import { commaList, t } from '../languages/translate.js';
 
 /** @typedef {import('./search_controls.js').Parts} Parts */
 
@@ -22,7 +23,7 @@ export async function authorIdOf(typed, { person }) {
   const candidates = exact.length > 0 ? exact : users;
   if (users.length === 0) return name;
   if (candidates.length === 1) return candidates[0].userId;
-  throw new QueryError(`Several people match “${name}”. Use one of ${candidates.map(({ userId }) => `@${userId}`).join(', ')}.`);
+  throw new QueryError(t('Several people match “{name}”. Use one of {ids}.', { name, ids: commaList(candidates.map(({ userId }) => `@${userId}`)) }));
 }
 
 /**
@@ -38,7 +39,7 @@ export async function channelIdOf(typed, parts) {
   if (typed.startsWith('@')) {
     const pair = new Set([await authorIdOf(typed, parts), person.name]);
     const direct = all.find(({ isDirect, memberIds }) => isDirect && memberIds.length === pair.size && memberIds.every((id) => pair.has(id)));
-    if (!direct) throw new QueryError(`You have no direct messages with “${typed}”.`);
+    if (!direct) throw new QueryError(t('You have no direct messages with “{name}”.', { name: typed }));
     return direct.channelId;
   }
   const name = typed.replace(/^#/, '');
@@ -49,7 +50,7 @@ export async function channelIdOf(typed, parts) {
   if (named.length === 0 && channels.hasOthers) {
     named = (await channels.find(name.split(/[\s._-]/)[0], 1000).catch(() => ({ channels: [] }))).channels.filter(isMeant);
   }
-  if (named.length > 1) throw new QueryError(`Several channels are named “${name}”. Open the one that you mean, and choose it under “Filters”.`);
-  if (named.length === 0 && !channels.isPartial) throw new QueryError(`You can read no channel named “${name}”.`);
+  if (named.length > 1) throw new QueryError(t('Several channels are named “{name}”. Open the one that you mean, and choose it under “Filters”.', { name }));
+  if (named.length === 0 && !channels.isPartial) throw new QueryError(t('You can read no channel named “{name}”.', { name }));
   return named[0]?.channelId ?? name;
 }

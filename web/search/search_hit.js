@@ -8,6 +8,7 @@ import { nameElement, senderNote } from '../people/names.js';
 import { phrasesToMark } from './search_marks.js';
 import { lineOf, snippetNodes } from './search_snippet.js';
 import { authorOf } from '../lib/story.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('./search_marks.js').Phrase} Phrase */
 
@@ -26,16 +27,16 @@ function hasButtons(message) {
 export function hitElement({ channelId, message, text, editorId }, phrases, channels) {
   const date = new Date(Number(message.timestampUnixMs));
   const line = lineOf(text);
-  const sign = channels.get(channelId)?.isDirect ? icon('people', 'Direct messages') : channels.isPrivate(channelId) ? icon('lock', 'Private') : '#';
+  const sign = channels.get(channelId)?.isDirect ? icon('people', t('Direct messages')) : channels.isPrivate(channelId) ? icon('lock', t('Private|channel')) : '#';
   const names = (message.files ?? []).map(({ name }) => plainName(name));
   const marked = phrasesToMark([line, ...names], phrases);
   const files = names.map((name) =>
-    make('span', { class: 'hit-file' }, icon('attach', 'File'), make('span', { dir: 'ltr' }, ...snippetNodes(name, marked))));
+    make('span', { class: 'hit-file' }, icon('attach', t('File')), make('span', { dir: 'ltr' }, ...snippetNodes(name, marked))));
   return make('li', {}, make('a', { class: 'hit', href: placeOf(channelId, message) },
     make('span', { class: 'hit-place' }, make('span', { class: 'hit-channel' }, sign, make('bdi', {}, channels.nameOf(channelId))), ' ',
       make('time', { datetime: date.toISOString(), title: fullTime(date) }, dayAndTime(date.getTime()))), ' ',
     nameElement(authorOf(message), { className: 'hit-author' }), ' ', senderNote(message), ' ',
-    editorId ? make('span', { class: 'edited' }, 'edited', ...editorNote(editorId)) : null,
+    editorId ? make('span', { class: 'edited' }, ...editorNote(editorId)) : null,
     line ? make('span', { class: 'hit-text', dir: 'auto' }, ...snippetNodes(line, marked, message.mentioned)) : null, ...files),
   hasButtons(message) ? botButtons.elementOf({ channelId, isCard: true }, message) : null);
 }

@@ -8,12 +8,16 @@ import { parseQuery, QueryError, timeBounds } from './search_query.js';
 import { SearchResults } from './search_results.js';
 import { wellFormed } from '../lib/text.js';
 import { afterChange } from '../store/effects.js';
+import { numberText, t, tParts } from '../languages/translate.js';
 
 const QUERY_BYTES_MAX = 1024;
+const EXAMPLE = t('release notes|two words to search for');
 const TIPS = [
-  ['release notes', 'both words, in any form'], ['"release notes"', 'exactly this'], ['deploy*', 'words that begin so'],
-  ['plan -draft', 'without this word'], ['has:file', 'with a file or picture'],
-  ['from:ann', 'by a person, or from:me'], ['in:general', 'in a channel, or in:@ann'], ['on:2025-12-31', 'also before: and after:'],
+  [EXAMPLE, t('both words, in any form')], [`"${EXAMPLE}"`, t('exactly this')], ['deploy*', t('words that begin so')],
+  ['plan -draft', t('without this word')], ['has:file', t('with a file or picture')],
+  ['from:ann', t('by a person, or {filter}', { filter: 'from:me' })],
+  ['in:general', t('in a channel, or {filter}', { filter: 'in:@ann' })],
+  ['on:2025-12-31', t('also {before} and {after}|search filters', { before: 'before:', after: 'after:' })],
 ];
 
 /** @type {(label: string, control: HTMLElement) => HTMLElement} */
@@ -31,8 +35,8 @@ export class SearchPanel {
   #until = make('input', { type: 'date', id: 'search-until', max: '9999-12-31' });
   #filters = [this.#scope, this.#since, this.#until];
   #form = make('div', { class: 'search-form', id: 'search-filters', hidden: '' },
-    labelled('Where', this.#scope), labelled('Since', this.#since), labelled('Until', this.#until),
-    make('dl', { class: 'search-tips' }, ...TIPS.flatMap(([typed, meaning]) => [make('dt', {}, typed), make('dd', {}, meaning)])));
+    labelled(t('Where'), this.#scope), labelled(t('Since'), this.#since), labelled(t('Until'), this.#until),
+    make('dl', { class: 'search-tips' }, ...TIPS.flatMap(([typed, meaning]) => [make('dt', { dir: 'ltr' }, typed), make('dd', {}, meaning)])));
 
   #fold = make('button', { type: 'button', class: 'text-button', id: 'search-fold', 'aria-controls': 'search-filters', 'aria-expanded': 'false' });
   #status = make('p', { class: 'panel-status', id: 'search-status', role: 'status' });
@@ -42,11 +46,11 @@ export class SearchPanel {
   /** @param {import('./search_controls.js').Parts} parts */
   constructor(parts) {
     this.#parts = parts;
-    const change = make('button', { type: 'button', class: 'icon-button', id: 'search-change', 'aria-haspopup': 'dialog', 'aria-label': 'Change the search', title: 'Change the search' }, icon('search'));
+    const change = make('button', { type: 'button', class: 'icon-button', id: 'search-change', 'aria-haspopup': 'dialog', 'aria-label': t('Change the search'), title: t('Change the search') }, icon('search'));
     this.#panel = new Panel({
       name: 'search',
       kind: 'list',
-      title: [make('span', { class: 'visually-hidden' }, 'Search for '), '“', this.#title, '”'],
+      title: [make('span', { class: 'visually-hidden' }, `${t('Search for')} `), ...tParts('“{text}”', { text: this.#title })],
       actions: [this.#fold, change],
       content: [this.#body],
       onReturn: () => this.#results?.recheckNow(),
@@ -101,7 +105,7 @@ export class SearchPanel {
     const { channels, timeline } = this.#parts;
     const chosen = this.#scope.value;
     const channelIds = [...new Set([chosen, timeline.channelId])].filter((id) => id && channels.get(id) && !isLost(id));
-    this.#scope.replaceChildren(make('option', { value: '' }, 'All channels'), ...channelIds.map((id) =>
+    this.#scope.replaceChildren(make('option', { value: '' }, t('All channels')), ...channelIds.map((id) =>
       make('option', { value: id }, labelOf({ name: channels.nameOf(id), isPrivate: channels.isPrivate(id) }))));
     this.#scope.value = channelIds.includes(chosen) ? chosen : '';
   }
@@ -109,9 +113,9 @@ export class SearchPanel {
   async #params() {
     const typed = parseQuery(wellFormed(this.words));
     const wantsAll = typed.query === '' && (typed.from || typed.has);
-    if (!wantsAll && phrasesOf(typed.query).length === 0) throw new QueryError('Add a word to search for.');
+    if (!wantsAll && phrasesOf(typed.query).length === 0) throw new QueryError(t('Add a word to search for.'));
     if ([typed.query, typed.excluded].some((words) => new TextEncoder().encode(words).length > QUERY_BYTES_MAX)) {
-      throw new QueryError('This is too long to search for. Use fewer words.');
+      throw new QueryError(t('This is too long to search for. Use fewer words.'));
     }
     return {
       query: typed.query,
@@ -130,7 +134,7 @@ export class SearchPanel {
     this.#results?.close();
     this.#results = null;
     const count = this.#filters.filter(({ value }) => value).length;
-    setText(this.#fold, count > 0 ? `Filters (${count})` : 'Filters');
+    setText(this.#fold, count > 0 ? t('Filters ({count})', { count: numberText(count) }) : t('Filters'));
     setText(this.#title, this.words);
     setText(this.#status, '');
     if (this.words === '') return;

@@ -1,4 +1,5 @@
 // Splits what the user has typed into words, -exclusions and filters: from:, in:, has:, before:, after: and on:.
+import { t } from '../languages/translate.js';
 
 /** @typedef {{query: string, excluded?: string, has?: string, from?: string, in?: string, before?: string, after?: string, on?: string}} Typed */
 
@@ -18,12 +19,12 @@ export function parseQuery(typed) {
     .replace(FILTER_OR_PHRASE, (whole, minus, key, quoted, bare, excluded) => {
       if (excluded) filters.excluded = `${filters.excluded ?? ''} ${excluded}`.trim();
       if (!key) return excluded ? '' : whole;
-      if (minus) throw new QueryError(`A minus leaves out words, but does not work with ${key.toLowerCase()}:.`);
-      if (key.toLowerCase() in filters) throw new QueryError(`Use ${key.toLowerCase()}: only once.`);
+      if (minus) throw new QueryError(t('A minus leaves out words, but does not work with {filter}.', { filter: `${key.toLowerCase()}:` }));
+      if (key.toLowerCase() in filters) throw new QueryError(t('Use {filter} only once.', { filter: `${key.toLowerCase()}:` }));
       filters[key.toLowerCase()] = quoted ?? bare;
       return '';
     });
-  if (filters.has !== undefined && !/^files?$/i.test(filters.has)) throw new QueryError(`Search knows has:file, but not has:${filters.has}.`);
+  if (filters.has !== undefined && !/^files?$/i.test(filters.has)) throw new QueryError(t('Search knows has:file, but not {filter}.', { filter: `has:${filters.has}` }));
   return { ...filters, query: query.trim() };
 }
 
@@ -38,7 +39,7 @@ function dayOf(text, now) {
     : /^(\d{4})-(\d\d?)-(\d\d?)$/.exec(text)?.slice(1).map(Number) ?? [];
   const first = new Date(year, month - 1, day);
   if (daysAgo < 0 && (first.getMonth() !== month - 1 || first.getFullYear() !== year)) {
-    throw new QueryError(`“${text}” is not a date. Write it as 2025-12-31, today or yesterday.`);
+    throw new QueryError(t('“{text}” is not a date. Write it as {date}, today or yesterday.|"today" and "yesterday" are typed in English', { text, date: '2025-12-31' }));
   }
   return { start: first.getTime(), end: new Date(year, month - 1, day + 1).getTime() };
 }
@@ -52,6 +53,6 @@ export function timeBounds({ before, after, on, since, until }, now = new Date()
   const at = (text, edge) => (text ? [dayOf(text, now)[edge]] : []);
   const start = Math.max(...at(after, 'end'), ...at(on, 'start'), ...at(since, 'start'));
   const end = Math.min(...at(before, 'start'), ...at(on, 'end'), ...at(until, 'end'));
-  if (start >= end) throw new QueryError('No day lies between these dates.');
+  if (start >= end) throw new QueryError(t('No day lies between these dates.'));
   return { afterUnixMs: Math.max(0, start - 1), beforeUnixMs: end === Infinity ? 0 : Math.max(1, end) };
 }

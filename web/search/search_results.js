@@ -1,11 +1,12 @@
 // The hits of one search, a page at a time.
 import { make, setText } from '../lib/dom.js';
-import { explain, plural } from '../lib/format.js';
+import { explain } from '../lib/format.js';
 import { catalog } from '../markup/emoji.js';
 import { withEditors } from './search_editors.js';
 import { hitElement } from './search_hit.js';
 import { matchesIn, phrasesOf } from './search_marks.js';
 import { promptly, whenConnected } from '../lib/connection.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').SearchHit} SearchHit */
 /** @typedef {import('./search_editors.js').Hit} Hit */
@@ -39,10 +40,10 @@ function narrowed(hits, { excluded = '', hasFile }) {
  * @param {string} query
  */
 function problemOf(error, query) {
-  if (error.reason === 'INVALID_FIELD' && query === '') return 'Add a word to search for.'; // a node of an older release
-  if (error.reason === 'SEARCH_DISABLED') return 'Search is switched off on this server. An admin can switch it on.';
-  if (error.code === -32601) return 'This server is too old to search.';
-  return `The search failed: ${['TIMEOUT', 'CONNECTION_LOST'].includes(error.reason) ? 'no answer came' : explain(error)}.`;
+  if (error.reason === 'INVALID_FIELD' && query === '') return t('Add a word to search for.'); // a node of an older release
+  if (error.reason === 'SEARCH_DISABLED') return t('Search is switched off on this server. An admin can switch it on.');
+  if (error.code === -32601) return t('This server is too old to search.');
+  return ['TIMEOUT', 'CONNECTION_LOST'].includes(error.reason) ? t('The search failed: no answer came.') : t('The search failed: {reason}.', { reason: explain(error) });
 }
 
 export class SearchResults {
@@ -58,7 +59,7 @@ export class SearchResults {
   #isLoading = false;
   #checked = ''; // the state of the hits' channels when they were last known to be right
   #recheckTimer = 0;
-  #list = make('ol', { class: 'hits', id: 'search-hits', 'aria-label': 'Results' });
+  #list = make('ol', { class: 'hits', id: 'search-hits', 'aria-label': t('Results') });
   #more = make('button', { type: 'button', class: 'button', id: 'search-more', hidden: '' });
   /** @type {HTMLElement} */
   element = make('div', {}, this.#list, this.#more);
@@ -129,7 +130,7 @@ export class SearchResults {
   async #load() {
     if (this.#isLoading) return;
     this.#isLoading = true;
-    setText(this.#status, 'Searching…');
+    setText(this.#status, t('Searching…'));
     const count = this.#rows.size;
     // A message may change while its hit is on the way.
     const before = new Map(this.#channels.sorted.map(({ channelId }) => [channelId, this.#channels.stateOf([channelId])]));
@@ -148,7 +149,7 @@ export class SearchResults {
     } catch (/** @type {any} */ error) {
       if (this.#closing.signal.aborted) return;
       setText(this.#status, problemOf(error, this.#params.query));
-      setText(this.#more, 'Try again');
+      setText(this.#more, t('Try again'));
       this.#more.hidden = error.reason === 'SEARCH_DISABLED';
     } finally {
       this.#isLoading = false;
@@ -174,13 +175,13 @@ export class SearchResults {
     const count = this.#rows.size;
     const hasMore = this.#pageToken !== '';
     const sentences = [
-      count === 0 ? `No messages found${hasMore || this.#isPartial ? ' so far' : ''}.`
-        : hasMore ? `The newest ${plural(count, 'message')}.` : `${plural(count, 'message')}.`,
-      this.#isPartial ? 'Some may be missing: the server is still indexing, or the search took too long.' : '',
-      hasMore && count >= HITS_MAX ? 'To see older ones, add a word or a date.' : '',
+      count === 0 ? (hasMore || this.#isPartial ? t('No messages found so far.') : t('No messages found.'))
+        : hasMore ? tn('The newest {count} message.', 'The newest {count} messages.', count) : tn('{count} message.', '{count} messages.', count),
+      this.#isPartial ? t('Some may be missing: the server is still indexing, or the search took too long.') : '',
+      hasMore && count >= HITS_MAX ? t('To see older ones, add a word or a date.') : '',
     ];
     setText(this.#status, sentences.filter(Boolean).join(' '));
-    setText(this.#more, 'Show more');
+    setText(this.#more, t('Show more'));
     this.#more.hidden = !hasMore || count >= HITS_MAX;
   }
 
