@@ -69,6 +69,7 @@ import { actions } from './store/actions.js';
 import { forgetUnread, startUnread } from './unread/unread.js';
 import { scheduledChanged, startScheduled, withScheduler } from './scheduled/scheduled.js';
 import { startViews, withViews } from './views/views_start.js';
+import { commaList, t } from './languages/translate.js';
 
 export { memory, restore, store };
 
@@ -149,7 +150,7 @@ const outbox = new Outbox({
     const { kind, channelId } = entry;
     if (error.code === Status.PERMISSION_DENIED) client.refreshIdentity(); // a reloaded configuration is not announced
     if (kind) changeFailed(kind, error);
-    else if (channelId !== timeline.channelId) alertAbout(placeOfEntry(entry), entry.sendUnixMs ? `Your message was not scheduled: ${explain(error)}.` : `Your message was not sent: ${explain(error)}.`);
+    else if (channelId !== timeline.channelId) alertAbout(placeOfEntry(entry), entry.sendUnixMs ? t('Your message was not scheduled: {reason}.', { reason: explain(error) }) : t('Your message was not sent: {reason}.', { reason: explain(error) }));
   },
 });
 const channels = new Channels({
@@ -234,7 +235,7 @@ const withSwitcher = onDemand(() => import('./channels/switcher.js'), { sheet: n
 let switcher = null;
 
 function openSearchBox(words) {
-  whileLoading(withSwitcher, 'Find channels, people and messages', (module, typed) => {
+  whileLoading(withSwitcher, t('Find channels, people and messages'), (module, typed) => {
     switcher = module;
     switcher.toggleSwitcher({ client, login, channels, conversations, timeline, person, people, search, apps, goTo }, { ...typed, words });
   });
@@ -348,13 +349,13 @@ function send(message) {
     people.sent();
     timeline.toEnd();
   } else if (attention.isOn && channels.get(message.channelId)?.isJoined === false && !channels.isPrivate(message.channelId) && !message.inThread) {
-    attention.attempt('You have not joined', () => attention.join(message.channelId));
+    attention.attempt(t('You have not joined'), () => attention.join(message.channelId));
   }
   return true;
 }
 
 function forward(subject) {
-  if (person.name) whileLoading(withForward, 'Forward to', ({ openForward }, typed) => openForward(parts, subject, sendTyped, typed));
+  if (person.name) whileLoading(withForward, t('Forward to'), ({ openForward }, typed) => openForward(parts, subject, sendTyped, typed));
   else person.ask(() => forward(subject));
 }
 
@@ -365,7 +366,9 @@ async function addressMessage(entry, text) {
   if (!attention.isOn) return {};
   const { content, doubts } = await addressed(text);
   const place = entry.channelId === timeline.channelId ? composer.place : placeOfEntry(entry);
-  if (doubts.length > 0) composer.tell(place, `In your message, ${doubts.slice(0, 8).join(', ')}${doubts.length > 8 ? ' and others' : ''} notified nobody. To mention somebody, type @ and choose from the list.`);
+  const names = commaList(doubts.slice(0, 8));
+  if (doubts.length > 8) composer.tell(place, t('In your message, {names} and others notified nobody. To mention somebody, type @ and choose from the list.', { names }));
+  else if (doubts.length > 0) composer.tell(place, t('In your message, {names} notified nobody. To mention somebody, type @ and choose from the list.', { names }));
   return content;
 }
 
@@ -391,8 +394,8 @@ function change({ kind, text, targetSequence }) {
 
 // Reports it above the messages, because the user may be far from the outbox.
 function changeFailed(kind, error) {
-  const what = { EDIT: 'The edit', DELETE: 'The deletion', REACTION: 'The reaction' }[kind];
-  setText(byId('change-error-text'), `${what} was not stored: ${explain(error)}.`);
+  const failure = { EDIT: t('The edit was not stored'), DELETE: t('The deletion was not stored'), REACTION: t('The reaction was not stored') }[kind];
+  setText(byId('change-error-text'), t('{failure}: {reason}.', { failure, reason: explain(error) }));
   byId('change-error').hidden = false;
 }
 

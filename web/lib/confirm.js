@@ -1,5 +1,6 @@
 // Asks before an action that cannot be undone.
 import { make } from './dom.js';
+import { t } from '../languages/translate.js';
 
 /**
  * @param {{title: string, text: string, quote?: string, action: string}} question `quote` shows what it is about, and
@@ -14,7 +15,7 @@ export function confirmed({ title, text, quote, action }, signal) {
       quote ? make('blockquote', { class: 'confirm-quote', dir: 'auto' }, quote) : null,
       make('p', { id: 'confirm-text' }, text),
       make('menu', {},
-        make('li', {}, make('button', { type: 'submit', class: 'button', value: '', autofocus: '' }, 'Cancel')),
+        make('li', {}, make('button', { type: 'submit', class: 'button', value: '', autofocus: '' }, t('Cancel'))),
         make('li', {}, make('button', { type: 'submit', class: 'button danger', value: 'yes' }, action)))));
   document.body.append(dialog);
   dialog.showModal();

@@ -3,9 +3,10 @@ import { DEFER_MS, actions, isTransient, isUnreachable } from '../store/actions.
 import { watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
 import { make, setText } from './dom.js';
+import { t } from '../languages/translate.js';
 
-export const WAITING = 'Waiting for a connection…';
-export const QUEUED = 'This is saved once you are connected.';
+export const WAITING = t('Waiting for a connection…');
+export const QUEUED = t('This is saved once you are connected.');
 const WAITERS_MAX = 100; // beyond it the oldest fails
 
 /** @type {((isConnected: boolean) => void)[]} */
@@ -51,7 +52,7 @@ export async function whenConnected(status, read) {
       const before = status?.textContent === WAITING ? '' : status?.textContent;
       if (status) setText(status, WAITING);
       const isBack = await new Promise((wake) => { if (waiters.push(wake) > WAITERS_MAX) waiters.shift()?.(false); });
-      if (!isBack) throw Object.assign(new Error('too many views wait'), { reason: 'NOT_CONNECTED' });
+      if (!isBack) throw Object.assign(new Error('too many views wait'), { reason: 'NOT_CONNECTED' }); // not translated: shown by its reason
       if (status?.textContent === WAITING) setText(status, before);
     }
     const { disconnectedAtMs } = tab;

@@ -1,6 +1,7 @@
 // A modal dialog with a title and a button that closes it.
 import { icon, make } from './dom.js';
 import { button } from './forms.js';
+import { t } from '../languages/translate.js';
 
 /**
  * Opens a modal dialog, which is removed when it closes.
@@ -11,7 +12,7 @@ import { button } from './forms.js';
  */
 export function openDialog(id, title, ...content) {
   const close = button('', () => dialog.close(), 'icon-button');
-  close.setAttribute('aria-label', 'Close');
+  close.setAttribute('aria-label', t('Close'));
   close.append(icon('close'));
   /** @type {HTMLDialogElement} */
   const dialog = make('dialog', { id, class: 'conversation-dialog', 'aria-labelledby': `${id}-title` },

@@ -1,5 +1,6 @@
 // The fields of the dialogs, and their validation.
 import { wellFormed } from './text.js';
+import { t, tn } from '../languages/translate.js';
 
 const encoder = new TextEncoder();
 
@@ -8,8 +9,8 @@ const encoder = new TextEncoder();
 export function isFilled(field, bytesMax = Infinity) {
   const text = field.value.trim();
   let problem = '';
-  if (text === '') problem = 'Spaces alone will not do.';
-  else if (encoder.encode(text).length > bytesMax) problem = `At most ${bytesMax} bytes, please: this is too long.`;
+  if (text === '') problem = t('Spaces alone will not do.');
+  else if (encoder.encode(text).length > bytesMax) problem = tn('At most {count} byte, please: this is too long.', 'At most {count} bytes, please: this is too long.', bytesMax, { count: bytesMax });
   field.setCustomValidity(problem);
   return field.reportValidity();
 }

@@ -1,12 +1,13 @@
 // Formats values for the page.
 import { cut, firstCharacter } from './text.js';
+import { language, locale, t } from '../languages/translate.js';
 
 export { explain } from './errors.js';
 
-const clock = new Intl.DateTimeFormat(undefined, { timeStyle: 'short' });
-const fullDate = new Intl.DateTimeFormat(undefined, { dateStyle: 'full', timeStyle: 'medium' });
-const thisYear = new Intl.DateTimeFormat(undefined, { weekday: 'long', day: 'numeric', month: 'long' });
-const anyYear = new Intl.DateTimeFormat(undefined, { day: 'numeric', month: 'long', year: 'numeric' });
+const clock = new Intl.DateTimeFormat(locale, { timeStyle: 'short' });
+const fullDate = new Intl.DateTimeFormat(locale, { dateStyle: 'full', timeStyle: 'medium' });
+const thisYear = new Intl.DateTimeFormat(locale, { weekday: 'long', day: 'numeric', month: 'long' });
+const anyYear = new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'long', year: 'numeric' });
 
 export const TINTS = 8;
 export const ID_BYTES_MAX = 256;
@@ -30,8 +31,8 @@ export function dayNumber(date) {
 
 export function dayName(date, now = new Date()) {
   const yesterday = new Date(now.getFullYear(), now.getMonth(), now.getDate() - 1);
-  if (dayNumber(date) === dayNumber(now)) return 'Today';
-  if (dayNumber(date) === dayNumber(yesterday)) return 'Yesterday';
+  if (dayNumber(date) === dayNumber(now)) return t('Today');
+  if (dayNumber(date) === dayNumber(yesterday)) return t('Yesterday');
   return (date.getFullYear() === now.getFullYear() ? thisYear : anyYear).format(date);
 }
 
@@ -49,21 +50,21 @@ export function initials(name) {
   return (first + second).toLocaleUpperCase();
 }
 
-export function byteCount(bytes) {
-  if (bytes < 1024) return `${bytes} B`;
-  if (bytes < 1024 * 1024) return `${(bytes / 1024).toFixed(bytes < 10240 ? 1 : 0)} KiB`;
-  return `${(bytes / 1024 / 1024).toFixed(1)} MiB`;
-}
+/** @type {(number: number, digits: number) => string} */
+const fixed = (number, digits) =>
+  number.toLocaleString(language === 'en' ? language : locale, { minimumFractionDigits: digits, maximumFractionDigits: digits, useGrouping: false });
 
-export function plural(count, one, many = `${one}s`) {
-  return `${count.toLocaleString()} ${count === 1 ? one : many}`;
+export function byteCount(bytes) {
+  if (bytes < 1024) return t('{size} B', { size: bytes });
+  if (bytes < 1024 * 1024) return t('{size} KiB', { size: fixed(bytes / 1024, bytes < 10240 ? 1 : 0) });
+  return t('{size} MiB', { size: fixed(bytes / 1024 / 1024, 1) });
 }
 
 export function duration(seconds) {
-  if (seconds < 60) return `${seconds} s`;
-  if (seconds < 3600) return `${Math.floor(seconds / 60)} min`;
-  if (seconds < 86400) return `${Math.floor(seconds / 3600)} h ${Math.floor(seconds / 60) % 60} min`;
-  return `${Math.floor(seconds / 86400)} d ${Math.floor(seconds / 3600) % 24} h`;
+  if (seconds < 60) return t('{seconds} s', { seconds });
+  if (seconds < 3600) return t('{minutes} min', { minutes: Math.floor(seconds / 60) });
+  if (seconds < 86400) return t('{hours} h {minutes} min', { hours: Math.floor(seconds / 3600), minutes: Math.floor(seconds / 60) % 60 });
+  return t('{days} d {hours} h', { days: Math.floor(seconds / 86400), hours: Math.floor(seconds / 3600) % 24 });
 }
 
 // Suggests an id for a name: letters, numbers and the marks that belong to them. Latin letters lose

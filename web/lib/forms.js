@@ -1,6 +1,7 @@
 // Building blocks for the forms of accounts: fields, submission with error reporting, and secrets to copy.
 import { make, setText } from './dom.js';
-import { explain } from './format.js';
+import { explain, withNodeMessage } from './errors.js';
+import { language, t, tn } from '../languages/translate.js';
 
 /** @typedef {Node | string | null} Child */
 
@@ -10,25 +11,26 @@ const encoder = new TextEncoder();
 
 /** @type {Record<string, string>} */
 const PROBLEMS = {
-  LOGIN_FAILED: 'Wrong username or password.',
-  TOO_MANY_ATTEMPTS: 'Too many failed attempts. Wait a moment and try again.',
-  USER_DISABLED: 'This account is disabled. Ask an admin to enable it.',
-  USER_EXISTS: 'This username is taken. Choose another one.',
-  INVITE_INVALID: 'This link has expired, was withdrawn or was already used. If you have used it yourself, log in. Otherwise ask an admin for a new one.',
-  EMAIL_OF_DISABLED_USER: 'A disabled account has this address. Enable that account instead.',
-  EMAIL_TAKEN: 'Another account has this address.',
-  BACKUP_FAILED: 'The backup has failed.',
-  MAIL_DISABLED: 'This server sends no mail.',
-  IDENTITY_TAKEN: 'That single sign-on login already belongs to another account.',
-  LAST_ADMIN: 'This is the last admin. Make somebody else an admin first.',
-  NOT_CONNECTED: 'This needs a connection, and no server could be reached. Try again in a moment.',
-  NO_QUORUM: 'Too few servers are running. Try again in a moment.',
+  LOGIN_FAILED: t('Wrong username or password.'),
+  TOO_MANY_ATTEMPTS: t('Too many failed attempts. Wait a moment and try again.'),
+  USER_DISABLED: t('This account is disabled. Ask an admin to enable it.'),
+  USER_EXISTS: t('This username is taken. Choose another one.'),
+  INVITE_INVALID: t('This link has expired, was withdrawn or was already used. If you have used it yourself, log in. Otherwise ask an admin for a new one.'),
+  EMAIL_OF_DISABLED_USER: t('A disabled account has this address. Enable that account instead.'),
+  EMAIL_TAKEN: t('Another account has this address.'),
+  BACKUP_FAILED: t('The backup has failed.'),
+  MAIL_DISABLED: t('This server sends no mail.'),
+  IDENTITY_TAKEN: t('That single sign-on login already belongs to another account.'),
+  LAST_ADMIN: t('This is the last admin. Make somebody else an admin first.'),
+  NOT_CONNECTED: t('This needs a connection, and no server could be reached. Try again in a moment.'),
+  NO_QUORUM: t('Too few servers are running. Try again in a moment.'),
 };
 
 /** @param {any} error */
 export function describe(error) {
-  const text = PROBLEMS[error.reason] ?? (error.reason === 'MAIL_FAILED' && error.message ? error.message : explain(error));
-  return text[0].toUpperCase() + text.slice(1) + (text.endsWith('.') ? '' : '.');
+  const text = PROBLEMS[error.reason] ?? (error.reason === 'MAIL_FAILED' && error.message ? withNodeMessage(t('the mail was not sent'), error.message) : explain(error));
+  const sentence = text[0].toLocaleUpperCase(language) + text.slice(1);
+  return /[\p{Sentence_Terminal}…]\p{Cf}*$/u.test(sentence) ? sentence : t('{sentence}.', { sentence });
 }
 
 /**
@@ -55,8 +57,8 @@ export function input(id, attributes, { bytesMin = 0, bytesMax = 128 } = {}) {
   const element = make('input', { id, spellcheck: 'false', ...attributes });
   element.addEventListener('input', () => {
     const bytes = encoder.encode(element.value).length;
-    element.setCustomValidity(bytes > bytesMax ? `This is too long: use at most ${bytesMax} bytes.`
-      : bytes < bytesMin ? `Use at least ${bytesMin} characters.` : '');
+    element.setCustomValidity(bytes > bytesMax ? tn('This is too long: use at most {count} byte.', 'This is too long: use at most {count} bytes.', bytesMax, { count: bytesMax })
+      : bytes < bytesMin ? tn('Use at least {count} character.', 'Use at least {count} characters.', bytesMin) : '');
   });
   return element;
 }
@@ -71,12 +73,12 @@ export function passwordField(id, label, autocomplete) {
   const isNew = autocomplete === 'new-password';
   const control = input(id, { type: 'password', name: autocomplete, autocomplete, required: '', autocapitalize: 'none' },
     { bytesMin: isNew ? 8 : 0, bytesMax: 1024 });
-  const toggle = button('Show', () => {
+  const toggle = button(t('Show|password'), () => {
     control.type = control.type === 'password' ? 'text' : 'password';
-    setText(toggle, control.type === 'password' ? 'Show' : 'Hide');
+    setText(toggle, control.type === 'password' ? t('Show|password') : t('Hide|password'));
   }, 'text-button');
   toggle.setAttribute('aria-controls', id);
-  const element = field(label, control, isNew ? 'at least 8 characters' : '', make('div', { class: 'with-toggle' }, control, toggle));
+  const element = field(label, control, isNew ? t('at least 8 characters') : '', make('div', { class: 'with-toggle' }, control, toggle));
   return { control, element };
 }
 
@@ -140,10 +142,10 @@ export function form({ id, submit, action, look = 'primary' }, ...fields) {
  * @param {() => void} selectText lets the user copy it, where the page may not
  */
 export function copyButton(text, selectText) {
-  const copy = button('Copy', async () => {
+  const copy = button(t('Copy|verb'), async () => {
     try {
       await navigator.clipboard.writeText(text);
-      setText(copy, 'Copied');
+      setText(copy, t('Copied'));
     } catch {
       selectText();
     }
@@ -159,7 +161,7 @@ export function copyButton(text, selectText) {
  * @param {string} note
  */
 export function secret(id, label, value, note) {
-  const control = input(id, { readonly: '', autocomplete: 'off' });
+  const control = input(id, { readonly: '', autocomplete: 'off', dir: 'ltr' });
   control.value = value;
   control.addEventListener('focus', () => control.select());
   const copy = copyButton(value, () => control.focus());

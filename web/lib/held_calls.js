@@ -4,6 +4,7 @@ import { Status } from '../raftogram.js';
 import { DEFER_MS, isUnreachable } from '../store/actions.js';
 import { session, tab } from '../store/state.js';
 import { CALL_OPTIONS } from './forms.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /**
@@ -13,53 +14,53 @@ import { CALL_OPTIONS } from './forms.js';
  * @property {() => void} begin the call can no longer be cancelled
  * @property {(error?: any) => void} end
  */
-/** @typedef {(call: {label: string, isOfBot: boolean, isAnonymous: boolean, cancel: () => void}) => Notice} Notify */
+/** @typedef {(call: {method: string, label: string, isOfBot: boolean, isAnonymous: boolean, cancel: () => void}) => Notice} Notify */
 
 /** For callers that repeat a call themselves. */
 export const UNHELD = { ...CALL_OPTIONS, isUnheld: true };
 
 /** After that, a call that could do harm asks again. By the wall clock, which also runs while the device sleeps. */
 export const EXPECTED_MS = 60000;
-export const MEMBERS_WARNING = 'People may have joined or left the channel meanwhile.';
+export const MEMBERS_WARNING = t('People may have joined or left the channel meanwhile.');
 
 const PROVEN_MS = 250; // a response that recent stands in for the probe
 const PAUSE_MS = 1000;
 const OF_BOTS = ['RunCommand', 'PressButton', 'UseElement', 'UseView', 'RunShortcut']; // their ids make them repeatable
 const IRREVERSIBLE = ['EraseUser', 'PurgeChannel', 'DeleteChannel', 'DeleteEmoji', 'MakeChannelPrivate', 'FinalizeUpgrade'];
 const OF_MEMBERS = ['AddChannelMembers', 'RemoveChannelMember'];
-const ANONYMOUS = ['Login', 'Register', 'RequestPasswordReset', 'ConfirmEmail'];
+const ANONYMOUS = ['Login', 'Register', 'RequestPasswordReset', 'ConfirmEmail']; // not translated: methods
 
 /** By method. */
 export const LABELS = new Map(Object.entries({
-  'Creating a channel': 'CreateChannel CreatePrivateChannel',
-  'Changing a channel': 'UpdateChannel SetChannelPolicy SetChannelDefault SetChannelOwner ArchiveChannel',
-  'Making a channel private': 'MakeChannelPrivate',
-  'Removing messages': 'PurgeChannel',
-  'Deleting a channel': 'TrashChannel DeleteChannel',
-  'Restoring a channel': 'RestoreChannel',
-  'Changing an account': 'SetRoles SetGuest SetAvatar LinkIdentity ConnectIdentity AddChannelMembers RemoveChannelMember',
-  'Disabling or enabling an account': 'SetDisabled',
-  'Erasing an account': 'EraseUser',
-  'Changing your password': 'ChangePassword RequestPasswordReset',
-  'Changing your email address': 'SetEmail ConfirmEmail',
-  'Changing a second factor': 'BeginTotp ConfirmTotp RemoveTotp',
-  'Logging in': 'Login Register',
-  'Creating an invite': 'CreateInvite',
-  'Creating a token': 'CreateToken',
-  'Revoking access': 'RevokeToken',
-  'Changing a webhook': 'CreateIncomingHook CreateOutgoingHook AdoptHook DeleteHook',
-  'Setting up a bot': 'CreateBot SetCommands SetAppFeatures',
-  'Changing a group': 'SetGroup DeleteGroup',
-  'Changing an emoji': 'SetEmoji DeleteEmoji',
-  'Changing the organization': 'SetOrganization',
-  'Changing what is scheduled': 'ScheduleMessage CancelScheduled',
-  'Taking a backup': 'TakeBackup',
-  'Finalizing the upgrade': 'FinalizeUpgrade',
-  'Sending a test': 'TestMail TestPush',
-  'Running a command': 'RunCommand',
-  'Pressing a button': 'PressButton',
-  'Using an app': 'UseElement UseView RunShortcut StartAssistantThread',
-}).flatMap(([label, methods]) => methods.split(' ').map((method) => [method, label])));
+  'CreateChannel CreatePrivateChannel': t('Creating a channel'),
+  'UpdateChannel SetChannelPolicy SetChannelDefault SetChannelOwner ArchiveChannel': t('Changing a channel'),
+  MakeChannelPrivate: t('Making a channel private'),
+  PurgeChannel: t('Removing messages'),
+  'TrashChannel DeleteChannel': t('Deleting a channel'),
+  RestoreChannel: t('Restoring a channel'),
+  'SetRoles SetGuest SetAvatar LinkIdentity ConnectIdentity AddChannelMembers RemoveChannelMember': t('Changing an account'),
+  SetDisabled: t('Disabling or enabling an account'),
+  EraseUser: t('Erasing an account'),
+  'ChangePassword RequestPasswordReset': t('Changing your password'),
+  'SetEmail ConfirmEmail': t('Changing your email address'),
+  'BeginTotp ConfirmTotp RemoveTotp': t('Changing a second factor'),
+  'Login Register': t('Logging in'),
+  CreateInvite: t('Creating an invite'),
+  CreateToken: t('Creating a token'),
+  RevokeToken: t('Revoking access'),
+  'CreateIncomingHook CreateOutgoingHook AdoptHook DeleteHook': t('Changing a webhook'),
+  'CreateBot SetCommands SetAppFeatures': t('Setting up a bot'),
+  'SetGroup DeleteGroup': t('Changing a group'),
+  'SetEmoji DeleteEmoji': t('Changing an emoji'),
+  SetOrganization: t('Changing the organization'),
+  'ScheduleMessage CancelScheduled': t('Changing what is scheduled'),
+  TakeBackup: t('Taking a backup'),
+  FinalizeUpgrade: t('Finalizing the upgrade'),
+  'TestMail TestPush': t('Sending a test'),
+  RunCommand: t('Running a command'),
+  PressButton: t('Pressing a button'),
+  'UseElement UseView RunShortcut StartAssistantThread': t('Using an app'),
+}).flatMap(([methods, label]) => methods.split(' ').map((method) => [method, label])));
 
 /** @type {{client: Client, notify: Notify} | undefined} */
 let host;
@@ -79,7 +80,7 @@ export async function held(method, attempt, warning) {
   const { client, notify } = host;
   const [isOfBot, isAnonymous] = [OF_BOTS.includes(method), ANONYMOUS.includes(method) || tab.isLocked || !session.identity];
   const controller = new AbortController();
-  const notice = notify({ label: LABELS.get(method) ?? '', isOfBot, isAnonymous, cancel: () => controller.abort() });
+  const notice = notify({ method, label: LABELS.get(method) ?? '', isOfBot, isAnonymous, cancel: () => controller.abort() });
   /** @type {any} */
   let doubt;
   const isDown = () => (isAnonymous ? tab.connection.shown === 'lost' : !tab.isConnected);
@@ -115,7 +116,7 @@ async function probe(client, isAnonymous, signal) {
 
 /** @param {string} method */
 function warningOf(method) {
-  if (IRREVERSIBLE.includes(method)) return 'It cannot be undone.';
+  if (IRREVERSIBLE.includes(method)) return t('It cannot be undone.');
   return OF_MEMBERS.includes(method) ? MEMBERS_WARNING : '';
 }
 

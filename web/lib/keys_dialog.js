@@ -1,64 +1,68 @@
 // The list of keyboard shortcuts.
 import { openDialog } from './dialog.js';
 import { closeOnBackdrop, make } from './dom.js';
+import { isRightToLeft, t } from '../languages/translate.js';
+
+/** @type {Record<string, string>} */
+const KEY_LABELS = { ALT: t('Alt|key'), CTRL: t('Ctrl|key'), SHIFT: t('Shift|key'), ENTER: t('Enter|key'), ESC: t('Esc|key'), TAB: t('Tab|key'), DEL: t('Del|key') };
 
 /** @type {[title: string, rows: [keys: string, meaning: string][]][]} */
 const GROUPS = [
-  ['Anywhere', [
-    ['Alt ↑ ↓', 'The conversation above or below'],
-    ['Alt Shift ↓ ↑', 'The next or previous unread conversation'],
-    ['Ctrl K', 'Find a conversation, a person or a message'],
-    ['Ctrl Shift F', 'Search messages'],
-    ['Ctrl /', 'This list'],
+  [t('Anywhere'), [
+    ['ALT ↑ ↓', t('The conversation above or below')],
+    ['ALT SHIFT ↓ ↑', t('The next or previous unread conversation')],
+    ['CTRL K', t('Find a conversation, a person or a message')],
+    ['CTRL SHIFT F', t('Search messages')],
+    ['CTRL /', t('This list')],
   ]],
-  ['In the sidebar', [
-    ['↑ ↓', 'Another conversation'],
-    ['→', 'To the button that stars or moves it, with an account'],
+  [t('In the sidebar'), [
+    ['↑ ↓', t('Another conversation')],
+    [isRightToLeft ? '←' : '→', t('To the button that stars or moves it, with an account')],
   ]],
-  ['In the message box', [
-    ['Enter', 'Send'],
-    ['Shift Enter', 'New line, or the next item of a list'],
-    ['Ctrl Enter', 'Send, also from inside a code block'],
-    ['Ctrl Shift V', 'Paste as plain text'],
-    ['↑', 'Edit your last message, if the box is empty'],
-    ['@ #', 'Name a person or a channel'],
-    [':', 'Complete an emoji'],
-    ['Ctrl .', 'Choose an emoji'],
-    ['Ctrl U', 'Attach files'],
-    ['Ctrl B', 'Bold'],
-    ['Ctrl I', 'Italics'],
-    ['Ctrl E', 'Code'],
-    ['Ctrl Shift X', 'Strikethrough'],
-    ['Ctrl Shift L', 'Link'],
-    ['Ctrl Shift 8', 'List'],
-    ['Ctrl Shift 9', 'Quote'],
-    ['Esc', 'End an edit or a reply'],
-    ['Shift Tab', 'To the messages'],
+  [t('In the message box'), [
+    ['ENTER', t('Send')],
+    ['SHIFT ENTER', t('New line, or the next item of a list')],
+    ['CTRL ENTER', t('Send, also from inside a code block')],
+    ['CTRL SHIFT V', t('Paste as plain text')],
+    ['↑', t('Edit your last message, if the box is empty')],
+    ['@ #', t('Name a person or a channel')],
+    [':', t('Complete an emoji')],
+    ['CTRL .', t('Choose an emoji')],
+    ['CTRL U', t('Attach files')],
+    ['CTRL B', t('Bold')],
+    ['CTRL I', t('Italics')],
+    ['CTRL E', t('Code|text format')],
+    ['CTRL SHIFT X', t('Strikethrough')],
+    ['CTRL SHIFT L', t('Link|text format')],
+    ['CTRL SHIFT 8', t('List|text format')],
+    ['CTRL SHIFT 9', t('Quote|text format')],
+    ['ESC', t('End an edit or a reply')],
+    ['SHIFT TAB', t('To the messages')],
   ]],
-  ['On a message', [
-    ['↑ ↓', 'Another message'],
-    ['+', 'React'],
-    ['R', 'Reply'],
-    ['Q', 'Quote it in the channel'],
-    ['E', 'Edit'],
-    ['Del', 'Delete, after a question'],
-    ['T', 'Open its thread'],
-    ['U', 'Mark as unread from here'],
-    ['J', 'Jump to a date or the first unread message'],
-    ['W', 'Show who wrote it'],
-    ['C', 'Copy a link'],
-    ['F', 'Forward'],
-    ['P', 'Pin, with an account'],
-    ['S', 'Save for later, with an account'],
+  [t('On a message'), [
+    ['↑ ↓', t('Another message')],
+    ['+', t('React')],
+    ['R', t('Reply|verb')],
+    ['Q', t('Quote it in the channel')],
+    ['E', t('Edit')],
+    ['DEL', t('Delete, after a question')],
+    ['T', t('Open its thread')],
+    ['U', t('Mark as unread from here')],
+    ['J', t('Jump to a date or the first unread message')],
+    ['W', t('Show who wrote it')],
+    ['C', t('Copy a link')],
+    ['F', t('Forward|verb')],
+    ['P', t('Pin, with an account')],
+    ['S', t('Save for later, with an account')],
   ]],
 ];
 
 /** @param {[string, string]} row */
 const rowOf = ([keys, meaning]) =>
-  make('div', {}, make('dt', {}, ...keys.split(' ').flatMap((key) => [make('kbd', {}, key), ' '])), make('dd', {}, meaning));
+  make('div', {}, make('dt', {}, ...keys.split(' ').flatMap((key) => [make('kbd', {}, KEY_LABELS[key] ?? key), ' '])), make('dd', {}, meaning));
 
 export function openKeys() {
   if (document.getElementById('keys-dialog')) return;
-  closeOnBackdrop(openDialog('keys-dialog', 'Keys', make('div', { class: 'keys', tabindex: '0', role: 'region', 'aria-label': 'List of keys' },
+  closeOnBackdrop(openDialog('keys-dialog', t('Keys|keyboard'), make('div', { class: 'keys', tabindex: '0', role: 'region', 'aria-label': t('List of keys') },
     ...GROUPS.flatMap(([title, rows]) => [make('h3', {}, title), make('dl', {}, ...rows.map(rowOf))]))));
 }

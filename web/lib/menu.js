@@ -1,6 +1,7 @@
 // Menus: small modal dialogs beside the button that opens them. The arrow keys move between their buttons, and a button
 // closes its menu before it acts, unless it has the attribute `data-stays`.
 import { closeOnBackdrop } from './dom.js';
+import { isRightToLeft } from '../languages/translate.js';
 
 const EDGE_PX = 8;
 
@@ -25,11 +26,12 @@ export function makeMenu(dialog) {
  * @param {HTMLElement} opener
  */
 export function showMenu(dialog, opener) {
-  const { left, top, bottom } = opener.getBoundingClientRect();
+  const { left, right, top, bottom } = opener.getBoundingClientRect();
   dialog.showModal();
   const { offsetWidth: width, offsetHeight: height, style } = dialog;
   const isAbove = bottom + height + EDGE_PX > window.innerHeight;
-  style.left = `${Math.max(EDGE_PX, Math.min(left, window.innerWidth - width - EDGE_PX))}px`;
+  const start = isRightToLeft ? window.innerWidth - right : left;
+  style[isRightToLeft ? 'right' : 'left'] = `${Math.max(EDGE_PX, Math.min(start, window.innerWidth - width - EDGE_PX))}px`;
   style.top = isAbove ? 'auto' : `${bottom}px`;
   style.bottom = isAbove ? `${window.innerHeight - Math.max(top, height + EDGE_PX)}px` : 'auto';
 }

@@ -19,7 +19,7 @@ export function loadSheet(href) {
     link.onerror = () => {
       link.remove();
       sheets.delete(href);
-      fail(new Error(`${href} was not loaded`));
+      fail(new Error(`${href} was not loaded`)); // not translated: never shown
     };
     document.head.append(link);
   }));

@@ -1,6 +1,7 @@
 // A line that says how the last action on a list has ended, and may offer to undo it.
 import { make } from './dom.js';
 import { button, describe } from './forms.js';
+import { t } from '../languages/translate.js';
 
 export class Outcome {
   #isBusy = false;
@@ -13,7 +14,7 @@ export class Outcome {
    * @param {() => Promise<unknown>} [undo]
    */
   tell(text, undo) {
-    const undoButton = undo && button('Undo', () => this.attempt(undo), 'text-button');
+    const undoButton = undo && button(t('Undo'), () => this.attempt(undo), 'text-button');
     this.element.classList.remove('is-bad');
     this.element.replaceChildren(make('span', {}, text), undoButton ?? '');
     (undoButton ?? this.element).focus();

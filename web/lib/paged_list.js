@@ -1,8 +1,8 @@
 // A list that loads a page at a time, with an optional search box.
 import { icon, make, setText } from './dom.js';
-import { plural } from './format.js';
 import { button, describe } from './forms.js';
 import { promptly, whenConnected } from './connection.js';
+import { t } from '../languages/translate.js';
 
 /**
  * @template Item
@@ -15,7 +15,7 @@ import { promptly, whenConnected } from './connection.js';
  * @property {(cursor: string, text: string) => Promise<Page<Item>>} load may return few items, or none, before the end
  * @property {(text: string) => Item[]} [known] are shown while the first page waits
  * @property {(item: Item) => HTMLElement} rowOf
- * @property {(count: number) => string} countText such as "12 channels"
+ * @property {(count: number, isPartial: boolean) => string} countText such as "12 channels" or "The first 50 channels"
  * @property {(text: string) => string} emptyText
  * @property {{label: string, placeholder: string}} [search]
  * @property {HTMLElement} [filter] stands below the search box. A change in it reloads the list.
@@ -32,8 +32,8 @@ export class PagedList {
   #box = make('input', { type: 'search', dir: 'auto', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false', maxlength: '128' });
   /** @type {HTMLElement} */
   #list;
-  #status = make('p', { class: 'part-note', role: 'status' }, 'Loading…');
-  #more = button('Show more', async () => this.#focusOn(await this.#step(false)));
+  #status = make('p', { class: 'part-note', role: 'status' }, t('Loading…'));
+  #more = button(t('Show more'), async () => this.#focusOn(await this.#step(false)));
   /** @type {Item[]} loaded, and not yet shown */
   #waiting = [];
   #next = '';
@@ -110,7 +110,7 @@ export class PagedList {
     } catch (error) {
       if (round !== this.#round) return undefined;
       if (isFirst) this.#list.replaceChildren();
-      setText(this.#status, `The list could not be loaded. ${describe(error)}`);
+      setText(this.#status, `${t('The list could not be loaded.')} ${describe(error)}`);
       return undefined;
     }
     const rows = items.slice(0, ROWS_PER_STEP).map(this.#options.rowOf);
@@ -125,23 +125,23 @@ export class PagedList {
 
   #showCount() {
     const count = this.#list.childElementCount;
-    const { noun, emptyText } = this.#options;
-    const all = count === 0 ? emptyText(this.text) : plural(count, noun);
-    setText(this.#status, this.#more.hidden ? all : count === 0 ? 'None so far.' : `The first ${all}`);
+    const { countText, emptyText } = this.#options;
+    const isPartial = !this.#more.hidden;
+    setText(this.#status, count > 0 ? countText(count, isPartial) : isPartial ? t('None so far.') : emptyText(this.text));
   }
 }
 
 /**
  * Radio buttons in a row, as the `filter` of a list. The first is chosen.
  * @param {string} name
- * @param {string[]} labels
+ * @param {Record<string, string>} choices the label of each value
  * @returns {{element: HTMLElement, read: () => string}}
  */
-export function filterChoice(name, labels) {
+export function filterChoice(name, choices) {
   /** @type {HTMLInputElement[]} */
-  const radios = labels.map((value, i) => make('input', { type: 'radio', name, value, checked: i === 0 ? '' : null }));
+  const radios = Object.keys(choices).map((value, i) => make('input', { type: 'radio', name, value, checked: i === 0 ? '' : null }));
   return {
-    element: make('div', { class: 'filter-choice', role: 'radiogroup', 'aria-label': 'Show' }, ...radios.map((radio) => make('label', {}, radio, radio.value))),
-    read: () => radios.find(({ checked }) => checked)?.value ?? labels[0],
+    element: make('div', { class: 'filter-choice', role: 'radiogroup', 'aria-label': t('Show|filter') }, ...radios.map((radio) => make('label', {}, radio, choices[radio.value]))),
+    read: () => radios.find(({ checked }) => checked)?.value ?? radios[0].value,
   };
 }

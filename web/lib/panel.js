@@ -4,9 +4,20 @@
 import { isOfInputMethod } from './composition.js';
 import { icon, make, part } from './dom.js';
 import { replaceAddress } from './trail.js';
+import { t } from '../languages/translate.js';
 
 export const isPhone = window.matchMedia('(max-width: 760px)'); // as in style.css
 const hasRoomForTwo = window.matchMedia('(min-width: 1701px)');
+
+const CLOSE_LABELS = {
+  details: t('Close the details'),
+  drafts: t('Close the drafts'),
+  list: t('Close the list'),
+  schedule: t('Close the schedule'),
+  search: t('Close the search'),
+  thread: t('Close the thread'),
+  unread: t('Close the unread messages'),
+};
 
 /** @type {Panel[]} in the order of opening */
 let opened = [];
@@ -59,7 +70,7 @@ export class Panel {
 
   /**
    * @param {object} options
-   * @param {string} options.name its title has the id NAME-title, and its button NAME-close
+   * @param {keyof typeof CLOSE_LABELS} options.name its title has the id NAME-title, and its button NAME-close
    * @param {string} [options.id] NAME-panel by default
    * @param {'list' | 'details' | 'thread'} options.kind
    * @param {(Node | string)[]} options.title
@@ -73,7 +84,7 @@ export class Panel {
     this.kind = kind;
     this.dismiss = onDismiss ?? (() => this.close());
     this.#onReturn = onReturn;
-    const close = make('button', { type: 'button', class: 'icon-button', id: `${name}-close`, 'aria-label': `Close the ${name}`, title: 'Close (Esc)' }, icon('close'));
+    const close = make('button', { type: 'button', class: 'icon-button', id: `${name}-close`, 'aria-label': CLOSE_LABELS[name], title: t('Close (Esc)') }, icon('close'));
     const heading = make('div', { class: 'conversation-title' }, make('h2', { id: `${name}-title` }, ...title), subtitle);
     this.element = make('section', { class: `side-panel ${name}-panel`, id, 'aria-labelledby': `${name}-title`, hidden: '' },
       make('header', { class: 'panel-head' }, heading, ...actions, close), ...content);

@@ -1,5 +1,6 @@
 // Tabs, and a modal dialog with them. It is removed when it closes, together with any secret that it showed.
 import { icon, make } from './dom.js';
+import { isRightToLeft, t } from '../languages/translate.js';
 
 /** @typedef {(Node | null)[]} Content */
 /**
@@ -44,7 +45,8 @@ export function makeTabs({ id, titleId, tabs, first }) {
     button.addEventListener('keydown', (event) => {
       const offered = buttons.filter(({ hidden }) => !hidden);
       const at = offered.indexOf(button);
-      const next = { ArrowRight: at + 1, ArrowDown: at + 1, ArrowLeft: at - 1, ArrowUp: at - 1, Home: 0, End: -1 }[event.key];
+      const right = isRightToLeft ? -1 : 1;
+      const next = { ArrowRight: at + right, ArrowDown: at + 1, ArrowLeft: at - right, ArrowUp: at - 1, Home: 0, End: -1 }[event.key];
       if (next === undefined) return;
       event.preventDefault();
       select(buttons.indexOf(offered[(next + offered.length) % offered.length]));
@@ -64,7 +66,7 @@ export function makeTabs({ id, titleId, tabs, first }) {
  */
 export function openTabbedDialog({ id, title, tabs, first = 0, lead, action }) {
   const { content, offerTabs } = makeTabs({ id, titleId: `${id}-title`, tabs, first });
-  const close = make('button', { type: 'button', class: 'icon-button', 'aria-label': 'Close' }, icon('close'));
+  const close = make('button', { type: 'button', class: 'icon-button', 'aria-label': t('Close') }, icon('close'));
   const dialog = make('dialog', { id, class: 'tabbed', 'aria-labelledby': `${id}-title` },
     make('div', { class: 'tabbed-head' }, lead, make('h2', { id: `${id}-title` }, title), action, close), ...content);
   close.addEventListener('click', () => dialog.close());

@@ -3,7 +3,7 @@
 import { replaceIn } from './replacement.js';
 
 const MOVING_KEYS = ['Tab', 'ArrowUp', 'ArrowDown'];
-const FIELDS = 'input, textarea, select, dialog';
+const FIELDS = 'input, textarea, select, dialog'; // not translated: a selector
 const MIDDLE_BUTTON = 1;
 
 let isNavigating = false; // by keyboard, since the last click
@@ -73,7 +73,7 @@ export function directTypingTo(field, isCovered) {
     const isCommand = event.metaKey || (event.ctrlKey && !event.getModifierState('AltGraph'));
     if (event.defaultPrevented || isCommand || !(target instanceof Element) || isInField(target)) return;
     const isText = /^(\S|Dead|Process)$/u.test(key);
-    if (!isText && !([' ', 'Enter', 'Backspace', 'Delete'].includes(key) && isIncidental(target))) return;
+    if (!isText && !([' ', 'Enter', 'Backspace', 'Delete'].includes(key) && isIncidental(target))) return; // not translated: codes of keys
     if (takeFocus() && key === 'Enter') event.preventDefault();
   });
   document.addEventListener('paste', (event) => {

@@ -5,10 +5,11 @@ import { perFrame } from '../lib/dom.js';
 import { askOnline, isOnline } from './online.js';
 import { loadPictures, pictureOf } from './pictures.js';
 import { statusOf } from './status.js';
+import { t } from '../languages/translate.js';
 
 const POLL_MS = 30000;
 const ASK_PAUSE_MS = 250; // between two calls, however fast a list is scrolled
-const TITLES = { online: 'Online', quiet: 'Do not disturb' };
+const TITLES = { online: t('Online'), quiet: t('Do not disturb') };
 
 /** @type {Set<HTMLElement>} */
 const onScreen = new Set();

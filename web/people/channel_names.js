@@ -2,6 +2,7 @@
 import { withVisibleControls, withoutControls } from '../lib/bidi.js';
 import { icon, make } from '../lib/dom.js';
 import { avatar, nameElement, nameText } from './names.js';
+import { commaList, t } from '../languages/translate.js';
 
 /** @typedef {Pick<import('../raftogram.js').Channel, 'name' | 'isPrivate' | 'isDirect' | 'memberIds'>} Named */
 
@@ -14,9 +15,9 @@ export const isPrivateId = (channelId) => /^pv[0-9a-f]{32}$/.test(channelId);
  * @param {string} me
  */
 export function titleOf({ name, isPrivate, isDirect, memberIds }, me) {
-  if (!isDirect) return withoutControls(name ?? '') || (isPrivate ? 'Unnamed channel' : '');
+  if (!isDirect) return withoutControls(name ?? '') || (isPrivate ? t('Unnamed channel') : '');
   const others = memberIds.filter((userId) => userId !== me);
-  return others.length === 0 ? 'Notes to self' : others.map(nameText).join(', ');
+  return others.length === 0 ? t('Notes to self') : commaList(others.map(nameText));
 }
 
 /**
@@ -48,7 +49,7 @@ export const labelOf = ({ name, isPrivate }) => (isPrivate ? name : `#${withVisi
  */
 export function signOf({ isPrivate, isDirect, memberIds }, me) {
   if (!isPrivate) return make('span', { class: 'channel-sign', 'aria-hidden': 'true' }, '#');
-  if (!isDirect) return make('span', { class: 'channel-sign' }, icon('lock', 'Private'));
+  if (!isDirect) return make('span', { class: 'channel-sign' }, icon('lock', t('Private|channel')));
   const others = memberIds.filter((userId) => userId !== me);
   if (others.length <= 1) return avatar(others[0] ?? me);
   return make('span', { class: 'avatar is-group', 'aria-hidden': 'true' }, String(others.length));

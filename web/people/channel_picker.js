@@ -4,6 +4,7 @@ import { channelPage, nameOfChannel } from './channel_pages.js';
 import { icon, make, setText } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { PagedList } from '../lib/paged_list.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 
@@ -25,7 +26,7 @@ export class ChannelPicker {
   #chosen = new Map();
   #max;
   #list;
-  #chips = make('ul', { class: 'chips', 'aria-label': 'Chosen channels', hidden: '' });
+  #chips = make('ul', { class: 'chips', 'aria-label': t('Chosen channels'), hidden: '' });
   #note = make('p', { class: 'form-error', role: 'alert', hidden: '' });
   /** @type {HTMLElement} */
   element;
@@ -36,9 +37,9 @@ export class ChannelPicker {
     this.#list = new PagedList({
       load: (cursor, text) => channelPage(client, cursor, text, (channel) => !channel.isArchived && isOffered(channel)),
       rowOf: (channel) => this.#rowOf(channel),
-      noun: 'channel',
-      emptyText: () => 'No channel found.',
-      search: { label: 'Search channels', placeholder: 'Search by name or topic' },
+      countText: (count, isPartial) => (isPartial ? tn('The first {count} channel', 'The first {count} channels', count) : tn('{count} channel', '{count} channels', count)),
+      emptyText: () => t('No channel found.'),
+      search: { label: t('Search channels'), placeholder: t('Search by name or topic') },
     });
     this.element = make('div', { class: 'people-picker channel-picker' }, this.#chips, this.#note, this.#list.element);
     this.element.addEventListener('keydown', (event) => {
@@ -52,7 +53,7 @@ export class ChannelPicker {
   #rowOf(channel) {
     const isChosen = this.#chosen.has(channel.channelId);
     const choice = button('', () => this.#toggle(channel), 'row-button');
-    choice.append(...channelRowContent(channel), isChosen ? icon('check', 'Chosen') : '');
+    choice.append(...channelRowContent(channel), isChosen ? icon('check', t('Chosen|channel')) : '');
     return make('li', { 'data-key': channel.channelId }, choice);
   }
 
@@ -60,13 +61,13 @@ export class ChannelPicker {
   #toggle(channel) {
     const { channelId } = channel;
     const isFull = !this.#chosen.has(channelId) && this.#chosen.size >= this.#max;
-    setText(this.#note, isFull ? `You can choose at most ${this.#max} channels.` : '');
+    setText(this.#note, isFull ? tn('You can choose at most {count} channels.', 'You can choose at most {count} channels.', this.#max, { count: this.#max }) : '');
     this.#note.hidden = !isFull;
     if (!this.#chosen.delete(channelId) && !isFull) this.#chosen.set(channelId, channel);
     this.#chips.hidden = this.#chosen.size === 0;
     this.#chips.replaceChildren(...[...this.#chosen.values()].map((chosen) => {
       const chip = button('', () => this.#toggle(chosen), 'chip');
-      chip.append(make('span', { class: 'visually-hidden' }, 'Remove '), signOf(chosen, ''), make('bdi', {}, nameOfChannel(chosen)), icon('close'));
+      chip.append(make('span', { class: 'visually-hidden' }, `${t('Remove')} `), signOf(chosen, ''), make('bdi', {}, nameOfChannel(chosen)), icon('close'));
       return make('li', {}, chip);
     }));
     this.#list.focus(channelId, channel);

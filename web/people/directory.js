@@ -4,6 +4,7 @@ import { withoutControls } from '../lib/bidi.js';
 import { isMisleading, skeletons } from '../lib/lookalike.js';
 import { afterChange, batch } from '../store/effects.js';
 import { session, slices, tab } from '../store/state.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').User} User */
@@ -17,7 +18,7 @@ import { session, slices, tab } from '../store/state.js';
  * @property {number} askedAtMs
  * @property {{channelId: string, sequence: string}} [wrote] for a guest, who knows a former member only as an author
  */
-/** @typedef {{name: string, showsId: boolean, isBot: boolean, isGuest: boolean, state: '' | 'Disabled' | 'Erased', lacksAccount: boolean}} Appearance */
+/** @typedef {{name: string, showsId: boolean, isBot: boolean, isGuest: boolean, state: '' | 'disabled' | 'erased', lacksAccount: boolean}} Appearance */
 
 const ENTRIES_MAX = 20000; // the least recently used are dropped
 const BATCH_MAX = 1000; // the limit of GetUsers
@@ -27,7 +28,10 @@ const LOAD_MS = 3000;
 const BATCH_PAUSE_MS = 100; // between two calls, however busy a channel is
 const ACCOUNT_ID = /^[a-z][a-z0-9_-]{0,31}$/;
 // What the web UI itself writes where a name could stand.
-const OWN_WORDS = new Set(['channel', 'here', 'all', 'everyone', 'Somebody', 'You', 'Notes to self'].flatMap(skeletons));
+const OWN_WORDS = new Set([
+  'channel', 'here', 'all', 'everyone', 'Somebody', 'You', 'Notes to self', 'Reminder', // not translated: reserved in every language
+  t('Somebody'), t('You'), t('Notes to self'), t('Reminder'),
+].flatMap(skeletons));
 
 /** @param {string} name */
 const isDeceptive = (name) => isMisleading(name) || /["“”]/.test(name.normalize('NFKD')) || skeletons(name).some((skeleton) => OWN_WORDS.has(skeleton));
@@ -87,7 +91,7 @@ class Directory {
     slices.users.version.valueOf(); // any account may be a namesake
     const showsId = user === null ? withoutControls(userId) !== userId : this.#needsId(user, entry);
     const lacksAccount = this.lacksAccount(userId) && userId !== this.ownUserId;
-    const state = user?.isErased ? 'Erased' : user?.isDisabled ? 'Disabled' : '';
+    const state = user?.isErased ? 'erased' : user?.isDisabled ? 'disabled' : '';
     return { name, showsId, isBot: user?.isBot || session.appIds.includes(userId), isGuest: user?.isGuest ?? false, state, lacksAccount };
   }
 

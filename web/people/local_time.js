@@ -5,12 +5,13 @@ import { make, setText } from '../lib/dom.js';
 import { explain } from '../lib/errors.js';
 import { CALL_OPTIONS, button } from '../lib/forms.js';
 import { actions } from '../store/actions.js';
+import { locale, t } from '../languages/translate.js';
 
 /** @type {(timeZone: string, now: Date) => string} Names the day if it is not the reader's. Empty for an unknown zone. */
 export function localTimeText(timeZone, now) {
   try {
-    const weekday = now.toLocaleDateString([], { timeZone }) === now.toLocaleDateString() ? undefined : 'long';
-    return `Local time: ${now.toLocaleString([], { timeZone, weekday, hour: 'numeric', minute: '2-digit' })}`;
+    const weekday = now.toLocaleDateString(locale, { timeZone }) === now.toLocaleDateString(locale) ? undefined : 'long';
+    return t('Local time: {time}', { time: now.toLocaleString(locale, { timeZone, weekday, hour: 'numeric', minute: '2-digit' }) });
   } catch {
     return '';
   }
@@ -24,7 +25,7 @@ export function localTime(userId, isMe) {
   let zone;
   const time = make('p', { class: 'person-note', id: 'person-time' });
   const problem = make('div', { role: 'alert' });
-  const offer = button(`Show others my local time, in ${own.replaceAll('_', ' ')}`, async () => {
+  const offer = button(t('Show others my local time, in {timeZone}', { timeZone: own.replaceAll('_', ' ') }), async () => {
     const before = { isMailOff: false, hours: [], timeZone: zone }; // only what differs is changed
     await actions.append('notifications', { before, after: { ...before, timeZone: own } })
       .then(() => { zone = own; }, (error) => setText(problem, explain(error)));

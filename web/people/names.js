@@ -8,11 +8,22 @@ import { isMisleading, skeletons } from '../lib/lookalike.js';
 import { onDemand } from '../lib/on_demand.js';
 import { HOOK_MARK, authorOf, isReminder } from '../lib/story.js';
 import { afterChange } from '../store/effects.js';
+import { t, tParts } from '../languages/translate.js';
 
 const withAvatars = onDemand(() => import('./avatars.js'), { sheet: new URL('./people.css', import.meta.url), isOptional: true });
 let isDecorating = false; // from the first avatar that may need more than initials
 
-const NOBODY = 'Somebody'; // the author of a message without one
+const NOBODY = t('Somebody'); // the author of a message without one
+const HOOK_SKELETONS = ['webhook', t('Webhook')].flatMap(skeletons);
+const STATE_TAGS = { disabled: t('Disabled|account'), erased: t('Erased|account') };
+// The quotes and parentheses around names and labels prevent imitation, so they are not in the catalog.
+const LABELS = {
+  bot: t('bot|beside a name'),
+  noAccount: t('no account|beside a name'),
+  guest: t('guest|beside a name'),
+  disabled: t('disabled|beside a name'),
+  erased: t('erased|beside a name'),
+};
 const ORDINARY_NAME = /^[\p{L}\p{M}\p{N} .'’_-]{1,32}$/u;
 const UNPUNCTUATED = /^[\p{L}\p{M}\p{N}\p{Extended_Pictographic} .'’_-]+$/u;
 
@@ -29,7 +40,7 @@ const hookNameOf = (userId = '') => (userId.startsWith(HOOK_MARK) ? withVisibleC
  * Plain text and speech have only words for a label, so a person whose name has that word gets a label too.
  * @param {string} name
  */
-const resemblesHook = (name = '') => skeletons(name).some((skeleton) => skeleton.includes('webhook'));
+const resemblesHook = (name = '') => skeletons(name).some((skeleton) => HOOK_SKELETONS.some((label) => skeleton.includes(label)));
 
 /**
  * Whether a name could be read as a name with its id. An id without an account can be any text, but an email address
@@ -45,21 +56,22 @@ const isImitation = (userId, name) => name !== '' && isMisleading(name) && (name
  * @param {string} userId
  */
 export function nameText(userId) {
-  if (hookNameOf(userId)) return `Webhook “${hookNameOf(userId)}”`;
+  if (hookNameOf(userId)) return `${t('Webhook')} “${hookNameOf(userId)}”`;
   const { name, showsId, isBot, isGuest, state, lacksAccount } = directory.appearance(userId);
-  if (lacksAccount && !ORDINARY_NAME.test(name)) return `(no account) “${name}”`;
+  if (lacksAccount && !ORDINARY_NAME.test(name)) return `(${LABELS.noAccount}) “${name}”`;
   const id = `@${withVisibleControls(userId)}`;
-  const labels = (isBot ? ' (bot)' : lacksAccount ? ' (no account)' : '') + (isGuest ? ' (guest)' : '') + (state && ` (${state.toLowerCase()})`);
+  const labels = [isBot ? LABELS.bot : lacksAccount && LABELS.noAccount, isGuest && LABELS.guest, state && LABELS[state]]
+    .filter(Boolean).map((label) => ` (${label})`).join('');
   if (showsId && !ORDINARY_NAME.test(name)) return `${id}${labels} “${name}”`;
   const plain = directory.account(userId) ? delimited(name) : name || NOBODY;
-  return `${resemblesHook(name) || isImitation(userId, name) ? `User “${name}”` : plain}${showsId ? ` (${id})` : ''}${labels}`;
+  return `${resemblesHook(name) || isImitation(userId, name) ? `${t('User')} “${name}”` : plain}${showsId ? ` (${id})` : ''}${labels}`;
 }
 
 /**
  * The author of a message as plain text, with whoever wrote it under that id.
  * @param {{authorId?: string, isFromHook?: boolean, senderId?: string}} message
  */
-export const speakerText = (message) => (isReminder(message) ? 'Reminder' : `${nameText(authorOf(message))}${message.senderId ? ` (sent by ${nameText(message.senderId)})` : ''}`);
+export const speakerText = (message) => (isReminder(message) ? t('Reminder') : `${nameText(authorOf(message))}${message.senderId ? ` (${t('sent by {name}', { name: nameText(message.senderId) })})` : ''}`);
 
 /**
  * A mention as plain text. It has the id too if the name is another's, or a word such as "channel".
@@ -79,9 +91,9 @@ function fillName(element) {
   const [label, ...tags] = element.children;
   setText(label, isImitation(userId, name) ? `“${name}”` : name || NOBODY);
   if (name !== userId && element.title === '') element.title = `@${withVisibleControls(userId)}`;
-  const kind = isBot ? 'Bot' : lacksAccount ? 'No account' : resemblesHook(name) ? 'User' : '';
+  const kind = isBot ? t('Bot') : lacksAccount ? t('No account') : resemblesHook(name) ? t('User') : '';
   const wanted = [['name-id', hasId ? `@${withVisibleControls(userId)}` : ''], ['name-bot', kind],
-    ['name-bot name-guest', isGuest ? 'Guest' : ''], ['name-bot', state]].filter(([, text]) => text);
+    ['name-bot name-guest', isGuest ? t('Guest') : ''], ['name-bot', state && STATE_TAGS[state]]].filter(([, text]) => text);
   if (wanted.join() === tags.map((tag) => [tag.className, tag.textContent]).join()) return;
   element.replaceChildren(label, ...wanted.flatMap(([tag, text]) => [' ', make('bdi', { class: tag }, text)]));
 }
@@ -94,7 +106,7 @@ function fillName(element) {
 export function nameElement(userId, { className, withId = false } = {}) {
   if (hookNameOf(userId)) {
     return make('span', { class: 'name' },
-      make('bdi', { class: className }, hookNameOf(userId)), ' ', make('bdi', { class: 'name-bot name-hook' }, 'Webhook'));
+      make('bdi', { class: className }, hookNameOf(userId)), ' ', make('bdi', { class: 'name-bot name-hook' }, t('Webhook')));
   }
   const element = make('span', { class: 'name', 'data-user': userId, 'data-with-id': withId ? '' : null },
     make('bdi', { class: className, dir: 'auto' }));
@@ -108,7 +120,7 @@ export function nameElement(userId, { className, withId = false } = {}) {
  * @returns {HTMLElement | null}
  */
 export const senderNote = (message) =>
-  (message.senderId ? make('span', { class: 'sent-by' }, ...isReminder(message) ? [make('b', {}, 'Reminder')] : ['sent by ', nameElement(message.senderId)]) : null);
+  (message.senderId ? make('span', { class: 'sent-by' }, ...isReminder(message) ? [make('b', {}, t('Reminder'))] : tParts('sent by {name}', { name: nameElement(message.senderId) })) : null);
 
 /**
  * The colour of the id, or the next one that no namesake has, while there is one.
@@ -118,7 +130,7 @@ export function ownTint(userId) {
   /** @type {number[]} */
   const taken = [];
   for (const id of [...directory.namesakesBefore(userId).slice(0, TINTS - 1), userId]) {
-    let tint = tintOf(id || NOBODY);
+    let tint = tintOf(id || 'Somebody'); // not translated: the same colour in every language
     while (taken.includes(tint)) tint = (tint + 1) % TINTS;
     taken.push(tint);
   }

@@ -2,13 +2,13 @@
 // of one person, to which mentions, names and pictures lead.
 import { directory } from './directory.js';
 import { byId, setText } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
 import { nameText } from './names.js';
 import { onDemand } from '../lib/on_demand.js';
 import { references } from '../references.js';
 import { isShortcutAllowed } from '../lib/typing_focus.js';
 import { afterChange, watch } from '../store/effects.js';
 import { place } from '../store/state.js';
+import { listText, t, tn } from '../languages/translate.js';
 
 const withCards = onDemand(() => import('./person_card.js'), { sheet: new URL('./people.css', import.meta.url) });
 const withNote = onDemand(() => import('./person_card.js'), { sheet: new URL('./people.css', import.meta.url), isOptional: true });
@@ -135,8 +135,8 @@ export class People {
 
   #renderTyping() {
     const names = [...this.#typing.keys()].map(nameText);
-    const named = names.length > NAMED_MAX ? plural(names.length, 'person', 'people')
-      : names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
-    setText(byId('typing'), names.length === 0 ? '' : `${named} ${names.length === 1 ? 'is' : 'are'} typing`);
+    const text = names.length > NAMED_MAX ? tn('{count} person is typing', '{count} people are typing', names.length)
+      : names.length > 1 ? t('{names} are typing', { names: listText(names) }) : t('{name} is typing', { name: names[0] });
+    setText(byId('typing'), names.length === 0 ? '' : text);
   }
 }

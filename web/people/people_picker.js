@@ -5,12 +5,13 @@ import { button, field, input } from '../lib/forms.js';
 import { nameElement } from './names.js';
 import { PeopleSearch } from './people_search.js';
 import { session } from '../store/state.js';
+import { t, tn } from '../languages/translate.js';
 
 export class PeoplePicker {
   /** @type {Set<string>} */
   #chosen;
   #max;
-  #chips = make('ul', { class: 'chips', 'aria-label': 'Chosen people' });
+  #chips = make('ul', { class: 'chips', 'aria-label': t('Chosen people') });
   #note = make('p', { class: 'form-error', role: 'alert', hidden: '' });
   /** @type {HTMLInputElement | null} */
   #typed = null;
@@ -31,14 +32,14 @@ export class PeoplePicker {
         onChoose: ({ userId }) => { if (!present.has(userId)) this.#toggle(userId); },
         tagsOf: ({ userId }) => {
           const label = present.get(userId);
-          if (this.#chosen.has(userId)) return [icon('check', 'Chosen')];
+          if (this.#chosen.has(userId)) return [icon('check', t('Chosen|person'))];
           return label ? [make('span', { class: 'tag' }, label)] : [];
         },
       });
       this.element.append(this.#search.element);
     } else {
       this.#typed = input('picker-ids', { dir: 'auto', autocomplete: 'off', autocapitalize: 'none' }, { bytesMax: 65536 });
-      this.element.append(field('User id', this.#typed, 'exactly as the person logs in; Enter adds another'));
+      this.element.append(field(t('User id'), this.#typed, t('exactly as the person logs in; Enter adds another')));
     }
     this.element.addEventListener('keydown', (event) => this.#pressed(event));
     this.#render();
@@ -71,7 +72,7 @@ export class PeoplePicker {
   /** @param {string} userId */
   #toggle(userId) {
     const isFull = !this.#chosen.has(userId) && this.#chosen.size >= this.#max;
-    setText(this.#note, isFull ? `You can choose at most ${this.#max.toLocaleString()} people.` : '');
+    setText(this.#note, isFull ? tn('You can choose at most {count} people.', 'You can choose at most {count} people.', this.#max) : '');
     this.#note.hidden = !isFull;
     if (!this.#chosen.delete(userId) && !isFull) this.#chosen.add(userId);
     this.#render();
@@ -83,7 +84,7 @@ export class PeoplePicker {
     this.#chips.hidden = this.#chosen.size === 0;
     this.#chips.replaceChildren(...[...this.#chosen].map((userId) => {
       const chip = button('', () => this.#toggle(userId), 'chip');
-      chip.append(make('span', { class: 'visually-hidden' }, 'Remove '), nameElement(userId), icon('close'));
+      chip.append(make('span', { class: 'visually-hidden' }, `${t('Remove')} `), nameElement(userId), icon('close'));
       return make('li', {}, chip);
     }));
   }

@@ -5,6 +5,7 @@ import { make } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { avatar, nameElement } from './names.js';
 import { PagedList, ROWS_PER_STEP } from '../lib/paged_list.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').User} User */
 /** @typedef {keyof typeof FILTERS} Filter */
@@ -52,9 +53,9 @@ export class PeopleSearch {
         choice.append(avatar(user.userId), nameElement(user.userId), make('span', { class: 'tags' }, ...tagsOf(user)));
         return make('li', { 'data-key': user.userId }, choice);
       },
-      noun: 'account',
-      emptyText: () => 'Nobody matches.',
-      search: { label: 'Search people', placeholder: 'Search by name or username' },
+      countText: (count, isPartial) => (isPartial ? tn('The first {count} account', 'The first {count} accounts', count) : tn('{count} account', '{count} accounts', count)),
+      emptyText: () => t('Nobody matches.'),
+      search: { label: t('Search people'), placeholder: t('Search by name or username') },
       filter: filter?.element,
     });
   }

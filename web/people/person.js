@@ -6,6 +6,7 @@ import { acquit, isFilled } from '../lib/fields.js';
 import { avatar } from './names.js';
 import { follow } from '../store/effects.js';
 import { tab } from '../store/state.js';
+import { t } from '../languages/translate.js';
 
 export class Person {
   #memory;
@@ -55,8 +56,8 @@ export class Person {
 
   #draw() {
     const { name } = tab;
-    setText(byId('my-name'), directory.appearance(name).name || 'Choose a name');
+    setText(byId('my-name'), directory.appearance(name).name || t('Choose a name'));
     avatar(name || '?', byId('my-avatar'));
-    setText(byId('name-button-text'), this.#memory.subject ? 'Profile and account' : name ? 'Change your name' : 'Choose a name');
+    setText(byId('name-button-text'), this.#memory.subject ? t('Profile and account') : name ? t('Change your name') : t('Choose a name'));
   }
 }

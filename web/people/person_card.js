@@ -9,6 +9,7 @@ import { avatar, nameElement } from './names.js';
 import { askOnline, isOnline } from './online.js';
 import { statusOf, untilText } from './status.js';
 import { afterChange } from '../store/effects.js';
+import { t, tParts } from '../languages/translate.js';
 
 /** @typedef {(() => void) | false} Action false if it is not offered */
 
@@ -22,7 +23,7 @@ function statusLine(userId) {
   const status = statusOf(userId);
   if (!status) return null;
   const text = withoutControls(status.text.replace(/\s+/g, ' ')).replace(/(\p{M}{4})\p{M}+/gu, '$1').trim();
-  const parts = [status.isQuiet && make('b', {}, 'Do not disturb'), text && make('q', {}, make('bdi', {}, text))].filter(Boolean);
+  const parts = [status.isQuiet && make('b', {}, t('Do not disturb')), text && make('q', {}, make('bdi', {}, text))].filter(Boolean);
   if (parts.length === 0) return null;
   if (untilText(status)) parts.push(make('span', {}, untilText(status)));
   return make('span', { class: 'status-line' }, ...parts.flatMap((part) => [' · ', part]).slice(1));
@@ -44,12 +45,12 @@ function update(element, children) {
  */
 function whereabouts(userId, { isMe, isHere }) {
   const user = directory.account(userId);
-  if (user?.isErased) return 'This account was erased.';
-  if (user?.isDisabled) return 'This account is disabled.';
-  if (isMe) return 'This is you.';
-  if (isHere) return 'In this channel now';
-  if (!user) return isHere === null ? '' : 'Not in this channel now';
-  return isOnline(userId) === undefined ? '' : isOnline(userId) ? 'Online' : 'Offline';
+  if (user?.isErased) return t('This account was erased.');
+  if (user?.isDisabled) return t('This account is disabled.');
+  if (isMe) return t('This is you.');
+  if (isHere) return t('In this channel now');
+  if (!user) return isHere === null ? '' : t('Not in this channel now');
+  return isOnline(userId) === undefined ? '' : isOnline(userId) ? t('Online') : t('Offline');
 }
 
 /**
@@ -63,16 +64,16 @@ export function openCard(userId, { isMe, isHere, onMention, onDirect }) {
     for (const open of [...document.querySelectorAll('dialog')].reverse()) if (open.matches(':modal')) open.close();
     action();
   }, `button ${look}`)) : null);
-  const actions = [offer('Mention', onMention, onDirect ? '' : 'primary'), offer('Message', onDirect, 'primary')];
+  const actions = [offer(t('Mention|verb'), onMention, onDirect ? '' : 'primary'), offer(t('Message|verb'), onDirect, 'primary')];
   const note = make('p', { class: 'person-note', id: 'person-note' });
-  const guest = make('p', { class: 'person-note' }, 'A guest sees only the channels that they were added to.');
+  const guest = make('p', { class: 'person-note' }, t('A guest sees only the channels that they were added to.'));
   const status = make('p', { id: 'person-status' });
   const time = localTime(userId, isMe);
   /** @type {HTMLDialogElement} */
   const dialog = make('dialog', { id: 'person-dialog', 'aria-labelledby': 'person-title', 'aria-describedby': 'person-note person-status' },
     make('div', { class: 'person' }, avatar(userId, undefined, 'is-large'),
       make('h2', { id: 'person-title', dir: 'auto' }, nameElement(userId, { withId: true })), note, time.element, guest, status),
-    make('menu', {}, make('li', {}, button('Close', () => dialog.close())), ...actions));
+    make('menu', {}, make('li', {}, button(t('Close'), () => dialog.close())), ...actions));
   const render = () => {
     setText(note, whereabouts(userId, { isMe, isHere: isHere() }));
     guest.hidden = !directory.account(userId)?.isGuest;
@@ -111,7 +112,9 @@ export function fillDirectNote(element, userIds) {
   update(element, userIds.map((userId) => {
     const user = directory.account(userId);
     if (user?.isDisabled) {
-      return make('p', { class: 'is-gone' }, nameElement(userId), user.isErased ? ' will never read this.' : ' cannot log in, and does not see what you write.');
+      const name = nameElement(userId);
+      return make('p', { class: 'is-gone' },
+        ...user.isErased ? tParts('{name} will never read this.', { name }) : tParts('{name} cannot log in, and does not see what you write.', { name }));
     }
     const status = statusLine(userId);
     return status && make('p', {}, nameElement(userId), ' ', status);

@@ -1,10 +1,11 @@
 // A person's status and "do not disturb".
 import { directory } from './directory.js';
 import { actions } from '../store/actions.js';
+import { locale, t } from '../languages/translate.js';
 
 const ASK_MS = 3000;
 
-const endTime = new Intl.DateTimeFormat(undefined, { month: 'short', day: 'numeric', hour: 'numeric', minute: '2-digit' });
+export const endTime = new Intl.DateTimeFormat(locale, { month: 'short', day: 'numeric', hour: 'numeric', minute: '2-digit' });
 
 /**
  * Returns null if there is none, or it has ended since the account was loaded.
@@ -24,7 +25,7 @@ export function statusOf(userId) {
  * Returns '' for a status without an end.
  * @param {{untilUnixMs: string}} status
  */
-export const untilText = ({ untilUnixMs }) => (Number(untilUnixMs) > 0 ? `until ${endTime.format(Number(untilUnixMs))}` : '');
+export const untilText = ({ untilUnixMs }) => (Number(untilUnixMs) > 0 ? t('until {time}', { time: endTime.format(Number(untilUnixMs)) }) : '');
 
 /**
  * Whether the user has turned on "do not disturb". It asks the cluster, because that may have happened on another

@@ -1,7 +1,6 @@
 // Tells of direct messages, mentions and replies outside the open conversation: with a count on the back arrow and on
 // the app's icon, and with a brief notice that screen readers announce. It quotes no text, which could be deleted.
 import { make, part, setText } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
 import { memory } from '../lib/memory.js';
 import { placeOf, threadInAddress } from '../messages/message_rows.js';
 import { isOutsideHours } from '../notifications/hours.js';
@@ -12,6 +11,7 @@ import { derive, follow, watch } from '../store/effects.js';
 import { place, session, slices, tab } from '../store/state.js';
 import { showList } from './navigation.js';
 import { Panel } from '../lib/panel.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../app.js').Parts} Parts */
 /** @typedef {{channelId: string, address: string, text: string}} Alert */
@@ -69,7 +69,7 @@ class Alerts {
     await new Promise((done) => { setTimeout(done, GATHER_MS); });
     const alerts = await this.#collect();
     if (alerts.length > 0) {
-      this.#show(alerts.length === 1 ? alerts[0] : { address: '#', text: `New messages for you in ${plural(alerts.length, 'conversation')}` });
+      this.#show(alerts.length === 1 ? alerts[0] : { address: '#', text: tn('New messages for you in {count} conversation', 'New messages for you in {count} conversations', alerts.length) });
       await new Promise((done) => { setTimeout(done, SHOWN_MS); });
       this.#show();
     }
@@ -98,8 +98,10 @@ class Alerts {
     return [...new Map(due().map((item) => [item.channelId, item])).values()].flatMap(({ channelId, address, isReply }) => {
       const channel = channels.about(channelId);
       if (!channel) return [];
-      if (channel.isDirect && channel.memberIds?.join() === tab.name) return [{ channelId, address, text: 'You have a reminder' }];
-      const text = channel.isDirect ? `New direct message: ${channel.name}` : `New ${isReply ? 'reply' : 'mention'} in ${labelOf({ ...channel, name: channels.nameOf(channelId) })}`;
+      if (channel.isDirect && channel.memberIds?.join() === tab.name) return [{ channelId, address, text: t('You have a reminder') }];
+      const label = labelOf({ ...channel, name: channels.nameOf(channelId) });
+      const text = channel.isDirect ? t('New direct message: {name}', { name: channel.name })
+        : isReply ? t('New reply in {channel}', { channel: label }) : t('New mention in {channel}', { channel: label });
       return [{ channelId, address, text }];
     });
   }
@@ -125,7 +127,8 @@ export function startAlerts(parts) {
     const count = countWithout((counts) => isSilent(counts) || counts.channelId === place.channelId);
     part('back-count').hidden = count === 0;
     setText(part('back-count'), count > 99 ? '99+' : String(count));
-    part('back-button').setAttribute('aria-label', `Back to the channels${count > 0 ? `, ${count} new for you` : ''}`);
+    part('back-button').setAttribute('aria-label',
+      count > 0 ? tn('Back to the channels, {count} new for you', 'Back to the channels, {count} new for you', count, { count }) : t('Back to the channels'));
   });
   const badge = derive(() => tab.isSwept && !tab.isLocked && {
     count: countWithout(isSilent),

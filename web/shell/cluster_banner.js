@@ -1,15 +1,15 @@
 // The sign and the banner for the state of the connection, and what follows when the cluster is another.
 import { make, part, setText } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
 import { memory } from '../lib/memory.js';
 import { follow } from '../store/effects.js';
 import { tab } from '../store/state.js';
+import { t, tParts, tn, tnParts } from '../languages/translate.js';
 
 const BUTTONS = ['cluster-button', 'cluster-chip'];
 /** @type {Record<string, string>} */
 const BANNERS = {
-  quorum: 'Too few servers are running. What you write is kept, and sent when enough of them are back.',
-  lost: 'The connection is lost. What you write is kept and sent when it is back.',
+  quorum: t('Too few servers are running. What you write is kept, and sent when enough of them are back.'),
+  lost: t('The connection is lost. What you write is kept and sent when it is back.'),
 };
 
 let isReloading = false;
@@ -30,7 +30,7 @@ function showSign({ health, login }) {
 export function showBanner({ outbox, timeline }) {
   const text = BANNERS[tab.connection.shown];
   const count = outbox.waitingCount;
-  const waiting = count === 0 ? '' : ` ${plural(count, 'message waits', 'messages wait')}.`;
+  const waiting = count === 0 ? '' : ` ${tn('{count} message waits.', '{count} messages wait.', count)}`;
   // Kept messages are read while the banner comes and goes, so they stay where they are.
   const region = timeline.visit && part('banner').hidden === Boolean(text) ? part('timeline') : null;
   const offset = region ? region.scrollTop - region.getBoundingClientRect().top : 0;
@@ -46,12 +46,15 @@ export function showClusterNews({ outbox }) {
   if (!memory.hasClusterChanged || isReloading) return;
   memory.hasClusterChanged = false;
   const links = [...outbox.failed].flatMap(([channelId, count], i) => [
-    i === 0 ? '' : ', ', `${plural(count, 'message')} in `,
-    make('a', { href: `#${encodeURIComponent(channelId)}` }, '#', make('bdi', {}, channelId)),
+    i === 0 ? '' : t(', |between the items of a list'),
+    ...tnParts('{count} message in {channel}', '{count} messages in {channel}', count,
+      { channel: make('a', { href: `#${encodeURIComponent(channelId)}` }, '#', make('bdi', {}, channelId)) }),
   ]);
   if (links.length === 0) return;
+  const list = document.createDocumentFragment();
+  list.append(...links);
   part('news-text').replaceChildren(
-    'The chat was restored from a backup, or set up anew. These were not sent: ', ...links, '.');
+    ...tParts('The chat was restored from a backup, or set up anew. These were not sent: {list}.', { list }));
   part('news').hidden = false;
 }
 

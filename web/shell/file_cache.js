@@ -30,6 +30,7 @@ async function keepFiles(firstHello) {
 /** @param {import('../app.js').Parts} parts */
 export function startFileCache({ client }) {
   const firstHello = new Promise((done) => { client.on('hello', done); });
-  window.addEventListener('load', () => keepFiles(firstHello));
+  if (document.readyState === 'complete') setTimeout(() => keepFiles(firstHello)); // `load` does not wait for the catalog
+  else window.addEventListener('load', () => keepFiles(firstHello));
   firstHello.then(loadAllWhenActive);
 }

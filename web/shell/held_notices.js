@@ -6,12 +6,13 @@ import { WAITING } from '../lib/connection.js';
 import { make } from '../lib/dom.js';
 import { explain } from '../lib/format.js';
 import { button } from '../lib/forms.js';
-import { EXPECTED_MS, holdCalls } from '../lib/held_calls.js';
+import { EXPECTED_MS, LABELS, holdCalls } from '../lib/held_calls.js';
 import { memory } from '../lib/memory.js';
 import { watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
+import { t } from '../languages/translate.js';
 
-/** @typedef {{id: string, label: string, isSent?: boolean}} Note all that is stored of a call */
+/** @typedef {{id: string, method?: string, label: string, isSent?: boolean}} Note all that is stored of a call; `label` is for other releases */
 
 const NOTES_MAX = 50;
 const REPLY_MS = 1500; // for other tabs to name their calls
@@ -31,8 +32,8 @@ const notes = () => memory.heldCalls;
 function showDialog(label, cancel) {
   /** @type {HTMLDialogElement} */
   const dialog = document.querySelector('#held-dialog[open]') ?? make('dialog', { id: 'held-dialog', 'aria-labelledby': 'held-title', 'aria-describedby': 'held-text' },
-    make('h2', { id: 'held-title' }, WAITING), make('p', { id: 'held-text' }, `${label} continues once it is back. Keep the app open.`),
-    make('menu', {}, make('li', {}, button('Cancel', () => dialog.close()))));
+    make('h2', { id: 'held-title' }, WAITING), make('p', { id: 'held-text' }, t('{activity} continues once it is back. Keep the app open.|the activity is a label such as “Creating a channel”', { activity: label })),
+    make('menu', {}, make('li', {}, button(t('Cancel'), () => dialog.close()))));
   dialog.addEventListener('close', () => {
     dialog.remove();
     if (!dialog.returnValue) cancel();
@@ -43,7 +44,7 @@ function showDialog(label, cancel) {
 }
 
 /** @type {import('../lib/held_calls.js').Notify} */
-function notify({ label, isOfBot, isAnonymous, cancel }) {
+function notify({ method, label, isOfBot, isAnonymous, cancel }) {
   const id = newClientMessageId();
   /** @type {HTMLElement | undefined} */
   let element;
@@ -55,29 +56,29 @@ function notify({ label, isOfBot, isAnonymous, cancel }) {
   };
   let agreed = { atMs: Date.now(), dialogs: [...document.querySelectorAll('dialog:modal:not(#held-dialog)')] };
   own.set(id, cancel);
-  store({ id, label });
+  store({ id, method, label });
   return {
     show() {
       if (element?.isConnected) return;
-      element = isOfBot ? alertWith(`${label}: waiting for a connection…`, 'Cancel', cancel) : showDialog(label, cancel);
+      element = isOfBot ? alertWith(t('{activity}: waiting for a connection…', { activity: label }), t('Cancel'), cancel) : showDialog(label, cancel);
       if (isOfBot) element.lastChild?.remove(); // “Dismiss” would be taken for cancelling
     },
     async reconfirm(warning) {
       if (Date.now() - agreed.atMs < EXPECTED_MS && agreed.dialogs.every((dialog) => dialog.matches(':modal'))) return false;
       hide();
-      if (!await confirmed({ title: 'Do you still want this?', text: `${label} had to wait for the connection. ${warning}`, action: 'Continue' })) cancel();
+      if (!await confirmed({ title: t('Do you still want this?'), text: `${t('{activity} had to wait for the connection.', { activity: label })} ${warning}`, action: t('Continue') })) cancel();
       agreed = { atMs: Date.now(), dialogs: [] };
       return true;
     },
     begin() {
       if (element && !isAnonymous && !notes().some((note) => note.id === id)) cancel(); // it was reported while this tab was suspended
-      store({ id, label, isSent: true });
+      store({ id, method, label, isSent: true });
       hide();
     },
     end(error) {
       own.delete(id);
       store();
-      if (isOfBot && element && error && error.reason !== 'CANCELLED') alertWith(`${label} did not work: ${explain(error)}.`); // the user may be elsewhere by now
+      if (isOfBot && element && error && error.reason !== 'CANCELLED') alertWith(t('{activity} did not work: {reason}.', { activity: label, reason: explain(error) })); // the user may be elsewhere by now
     },
   };
 }
@@ -90,7 +91,11 @@ async function reportEnded() {
   await new Promise((done) => { setTimeout(done, REPLY_MS); });
   if (tab.isLocked) return;
   const isEnded = (/** @type {Note} */ { id }) => suspects.has(id) && !claimed.has(id);
-  const texts = notes().filter(isEnded).map(({ label, isSent }) => `${label} ${isSent ? 'may not have happened' : 'did not happen'}: the app was closed before a server responded.`);
+  const texts = notes().filter(isEnded).map(({ method = '', label, isSent }) => {
+    const activity = LABELS.get(method) ?? label;
+    return isSent ? t('{activity} may not have happened: the app was closed before a server responded.', { activity })
+      : t('{activity} did not happen: the app was closed before a server responded.', { activity });
+  });
   memory.heldCalls = notes().filter((note) => !isEnded(note));
   for (const text of new Set(texts)) alertWith(text);
 }

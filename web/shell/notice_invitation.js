@@ -7,6 +7,7 @@ import { isSharedComputer } from '../offline/lease.js';
 import { HOME_SCREEN, needsHomeScreen } from '../push/push.js';
 import { watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
+import { t } from '../languages/translate.js';
 
 /** @param {import('../app.js').Parts} parts */
 function invite({ noticeSettings, sidebar }) {
@@ -14,17 +15,17 @@ function invite({ noticeSettings, sidebar }) {
     banner.remove();
     part('details-button').focus({ preventScroll: true });
   };
-  const accept = button('Notify me', async () => {
+  const accept = button(t('Notify me'), async () => {
     dismiss();
     await noticeSettings.turn(true);
     if (Notification.permission === 'denied') sidebar.tell(BLOCKED);
-    if (areNoticesOn()) watch((first) => first || tab.pushNote, (note) => sidebar.tell(`Notifications are on. ${note}`), '');
+    if (areNoticesOn()) watch((first) => first || tab.pushNote, (note) => sidebar.tell(`${t('Notifications are on.')} ${note}`), '');
   }, 'text-button');
   const close = button('', dismiss, 'icon-button');
-  close.setAttribute('aria-label', 'No, thanks');
+  close.setAttribute('aria-label', t('No, thanks'));
   close.append(icon('close'));
   const banner = make('div', { class: 'banner is-hint', id: 'notice-invitation' },
-    ...needsHomeScreen() ? [make('span', {}, HOME_SCREEN)] : [make('span', {}, 'Know when somebody writes to you.'), accept], close);
+    ...needsHomeScreen() ? [make('span', {}, HOME_SCREEN)] : [make('span', {}, t('Know when somebody writes to you.')), accept], close);
   part('preview').before(banner);
 }
 

@@ -5,6 +5,7 @@ import { linkChannels } from '../messages/message_view.js';
 import { directory } from '../people/directory.js';
 import { afterChange, follow, watch } from '../store/effects.js';
 import { place, tab } from '../store/state.js';
+import { t } from '../languages/translate.js';
 
 const PERMISSIONS = /** @type {const} */ (['read', 'send', 'moderate', 'post', 'curate']);
 const POLL_MS = 5000;
@@ -37,11 +38,11 @@ export function startOpenChannel(parts) {
   follow(() => {
     const isOpen = place.channelId !== null;
     for (const id of ['composer', 'timeline', 'conversation-head']) part(id).hidden = !isOpen;
-    setText(part('skip-link'), isOpen ? 'Skip to the message box' : 'Skip to the channels');
+    setText(part('skip-link'), isOpen ? t('Skip to the message box') : t('Skip to the channels'));
   });
   watch(() => {
     const { channelId, isMissing } = place;
-    const reason = isMissing ? '' : channels.open?.isArchived ? 'This channel is archived.' : 'You do not have permission to write in this channel.';
+    const reason = isMissing ? '' : channels.open?.isArchived ? t('This channel is archived.') : t('You do not have permission to write in this channel.');
     const isAllowed = !isMissing && (channelId === null || conversations.allows('send', channelId));
     return { isAllowed, label: conversations.label, reason, ...conversations.termsOf(channelId, attention.isOn) };
   }, (terms) => composer.allow(terms));

@@ -1,20 +1,21 @@
 // Reports messages that exist only in this page, because the browser's storage is full or forbidden. The browser then
 // asks before it closes the page.
 import { part, setText } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
 import { memory } from '../lib/memory.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @param {import('../app.js').Parts} parts */
 export function showStorageWarning({ outbox }) {
   const count = outbox.unstoredCount;
-  const what = count > 0 ? plural(count, 'message waits', 'messages wait')
-    : memory.hasUnstoredDrafts ? 'what you are writing is' : '';
+  const warning = count > 0
+    ? tn('This browser\'s storage is full: {count} message waits in this tab only and would be lost with it. Keep it open.', 'This browser\'s storage is full: {count} messages wait in this tab only and would be lost with it. Keep it open.', count)
+    : memory.hasUnstoredDrafts ? t('This browser\'s storage is full: what you are writing is in this tab only and would be lost with it. Keep it open.') : '';
   const notes = [];
-  if (what) notes.push(`This browser's storage is full: ${what} in this tab only and would be lost with it. Keep it open.`);
-  if (outbox.isFull) notes.push('More messages wait to be sent than can be kept: no other is taken until some are sent or discarded.');
+  if (warning) notes.push(warning);
+  if (outbox.isFull) notes.push(t('More messages wait to be sent than can be kept: no other is taken until some are sent or discarded.'));
   part('keeping').hidden = notes.length === 0;
   setText(part('keeping'), notes.join(' '));
-  if (what) window.addEventListener('beforeunload', askBeforeLeaving);
+  if (warning) window.addEventListener('beforeunload', askBeforeLeaving);
   else window.removeEventListener('beforeunload', askBeforeLeaving);
 }
 

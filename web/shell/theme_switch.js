@@ -1,12 +1,13 @@
 // The button that changes the theme. theme.js applies the stored one before the first paint.
 import { part, setText } from '../lib/dom.js';
 import { memory } from '../lib/memory.js';
+import { t } from '../languages/translate.js';
 
 const systemIsDark = window.matchMedia('(prefers-color-scheme: dark)');
 
 function showTheme() {
   const isDark = (document.documentElement.dataset.theme ?? (systemIsDark.matches ? 'dark' : 'light')) === 'dark';
-  setText(part('theme-button-text'), isDark ? 'Change to the light theme' : 'Change to the dark theme');
+  setText(part('theme-button-text'), isDark ? t('Change to the light theme') : t('Change to the dark theme'));
   return isDark;
 }
 

@@ -2,6 +2,7 @@
 // cluster's data, so dropping one undoes it. docs/design/web-actions.md has the rules.
 import { Status, isPassing, newClientMessageId } from '../raftogram.js';
 import { Slice } from './store.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {{id: string, kind: string, key: string, args: any, clusterId: string, atMs: number, isDeferred?: boolean}} Action */
 /**
@@ -61,7 +62,7 @@ export class Actions {
     const action = { id: newClientMessageId(), kind, key, args, clusterId: storage.clusterId, atMs: Date.now(), isDeferred: !canSend() };
     const slot = slotOf(action);
     const others = storage.actions.filter((other) => slotOf(other) !== slot);
-    if (others.length >= ACTIONS_MAX) throw new Error('too many changes are waiting for a connection');
+    if (others.length >= ACTIONS_MAX) throw new Error(t('too many changes are waiting for a connection'));
     storage.actions = [...others, { ...action, isDeferred: true }];
     this.#pending.delete(slot);
     this.#pending.set(slot, action);
@@ -108,8 +109,8 @@ export class Actions {
   async #send(action) {
     const { storage, send, onTaken } = this.#host;
     if (action.isDeferred && !storage.actions.some(({ id }) => id === action.id)) return onTaken();
-    if (action.clusterId !== storage.clusterId) throw Object.assign(new Error('another cluster'), { reason: 'CLUSTER_CHANGED' });
-    if (Date.now() - action.atMs > AGE_MAX_MS) throw new Error('it has waited for more than 30 days');
+    if (action.clusterId !== storage.clusterId) throw Object.assign(new Error('another cluster'), { reason: 'CLUSTER_CHANGED' }); // not translated: shown by its reason
+    if (Date.now() - action.atMs > AGE_MAX_MS) throw new Error(t('it has waited for more than 30 days'));
     return send(action);
   }
 

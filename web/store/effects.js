@@ -27,7 +27,7 @@ export function flush() {
   for (let round = 0; due.size > 0; round += 1) {
     if (round === ROUNDS_MAX) {
       setTimeout(flush, 1000);
-      throw new Error('views keep triggering each other');
+      throw new Error('views keep triggering each other'); // not translated: for the console
     }
     for (const [number, run] of [...due].sort(([a], [b]) => a - b)) {
       try {

@@ -1,5 +1,6 @@
 // The web UI's data, a row for each slice. docs/design/web-store.md says who writes them.
 import { Store } from './store.js';
+import { t } from '../languages/translate.js';
 
 /** @template Value @typedef {import('./store.js').Slice<Value>} Slice */
 
@@ -73,7 +74,7 @@ export const tab = store.record({ name: 'tab', isPersisted: false }, {
   provisionalIds: /** @type {string[]} */ ([]), // see people/new_directs.js
   pushNote: '', // whether notifications arrive with the tab closed
   hasPreferences: false, // from a node
-  connection: { shown: 'starting', level: 'wait', sign: 'Connecting…', line: 'Connecting…', detail: '' },
+  connection: { shown: 'starting', level: 'wait', sign: t('Connecting…'), line: t('Connecting…'), detail: '' },
   health: /** @type {import('../cluster/cluster_health.js').Health | null} */ (null),
   backups: /** @type {import('../backups/backup_health.js').BackupHealth | undefined} */ (undefined),
   inboxChanges: 0, // grows when the inbox is worth reading again
