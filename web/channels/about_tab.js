@@ -13,6 +13,7 @@ import { nameElement } from '../people/names.js';
 import { openPolicy } from '../policy/policy_dialog.js';
 import { policyText, refusalOf } from '../policy/rules.js';
 import { watch } from '../store/effects.js';
+import { t, tParts } from '../languages/translate.js';
 
 /** @typedef {import('./details.js').Details} Details */
 /** @typedef {import('./details.js').Channel} Channel */
@@ -23,11 +24,11 @@ const TOPIC_BYTES_MAX = 1024;
 function factsOf(channel) {
   const { isPrivate, isDirect, isDefault, isArchived, hasGuests } = channel;
   return [
-    isDirect ? 'A direct message, for the people in it.' : isPrivate ? 'A private channel, for its members. Admins can see its name.'
-      : 'A public channel. People can find and read it without being added.',
-    isDefault && 'New people join it automatically.',
-    isArchived && 'It is archived, so nobody can write in it.',
-    hasGuests && 'It has guests.',
+    isDirect ? t('A direct message, for the people in it.') : isPrivate ? t('A private channel, for its members. Admins can see its name.')
+      : t('A public channel. People can find and read it without being added.'),
+    isDefault && t('New people join it automatically.'),
+    isArchived && t('It is archived, so nobody can write in it.'),
+    hasGuests && t('It has guests.'),
     policyText(channel),
   ].filter(Boolean).join(' ');
 }
@@ -42,9 +43,9 @@ function quickButtons(details, { channelId }) {
     element.prepend(icon(symbol));
     return element;
   };
-  const star = quick('details-star', 'Star', 'star', () => sidebar.setStarred(channelId, !sidebar.isStarred(channelId)));
-  const mute = quick('details-mute', 'Mute', 'mute', () => details.toggleMute(channelId));
-  const jump = quick('details-jump', 'Jump to a date', 'calendar', () => {
+  const star = quick('details-star', t('Star|verb'), 'star', () => sidebar.setStarred(channelId, !sidebar.isStarred(channelId)));
+  const mute = quick('details-mute', t('Mute|verb'), 'mute', () => details.toggleMute(channelId));
+  const jump = quick('details-jump', t('Jump to a date'), 'calendar', () => {
     details.close();
     showJumpDialog(timeline);
   });
@@ -72,10 +73,10 @@ function topicPart(details, { channelId }) {
   };
   const edit = button('', () => turn(true), 'text-button');
   edit.id = 'topic-button';
-  const reader = make('div', {}, make('div', { class: 'details-row' }, make('h3', {}, 'Topic'), edit), words, refusal);
-  const editor = form({ id: 'topic-form', submit: 'Save', action: () => details.setTopic(channelId, text.value).then(() => turn(false)) },
-    field('Topic', text, 'everybody here sees it under the name'));
-  editor.querySelector('[type=submit]')?.after(button('Cancel', () => turn(false), 'text-button'));
+  const reader = make('div', {}, make('div', { class: 'details-row' }, make('h3', {}, t('Topic')), edit), words, refusal);
+  const editor = form({ id: 'topic-form', submit: t('Save'), action: () => details.setTopic(channelId, text.value).then(() => turn(false)) },
+    field(t('Topic'), text, t('everybody here sees it under the name')));
+  editor.querySelector('[type=submit]')?.after(button(t('Cancel'), () => turn(false), 'text-button'));
   editor.hidden = true;
   editor.addEventListener('keydown', (/** @type {KeyboardEvent} */ event) => {
     if (event.key !== 'Escape' || isOfInputMethod(event)) return;
@@ -92,7 +93,7 @@ function topicPart(details, { channelId }) {
   };
   watch(() => channels.topicOf(channelId), (topic) => {
     words.replaceChildren(...lineNodes(topic));
-    setText(edit, topic ? 'Edit the topic' : 'Add a topic');
+    setText(edit, topic ? t('Edit the topic') : t('Add a topic'));
   });
   return { content: [element], follow };
 }
@@ -103,12 +104,12 @@ function topicPart(details, { channelId }) {
 const CHOICES = [
   {
     offer: ({ parts: { login, conversations } }, channel) => login.subject !== '' && !channel.isArchived && conversations.allows('set_policy', channel.channelId) &&
-      ['Choose who can post', policyText(channel) ? 'It is restricted now' : 'For example, make it a channel for announcements'],
+      [t('Choose who can post'), policyText(channel) ? t('It is restricted now') : t('For example, make it a channel for announcements')],
     run: async (details, channel) => openPolicy({ client: details.parts.client, channel, onDone: (changed) => details.changed(changed) }),
   },
   {
     offer: ({ parts: { conversations } }, { channelId }) => conversations.allows('make_private', channelId) &&
-      ['Make it private', 'Only the people you choose keep it'],
+      [t('Make it private'), t('Only the people you choose keep it')],
     run: ({ parts: { client, channels, onMoved } }, channel) => openMakePrivate({
       client,
       channel,
@@ -121,17 +122,17 @@ const CHOICES = [
   {
     offer: ({ parts: { attention, conversations } }, { channelId, isPrivate, isArchived, isDefault }) =>
       attention.isOn && !isPrivate && !isArchived && conversations.allows('manage', channelId) &&
-      (isDefault ? ['Remove from the default channels', 'New people no longer join it automatically'] : ['Make it a default channel', 'New people join it automatically']),
+      (isDefault ? [t('Remove from the default channels'), t('New people no longer join it automatically')] : [t('Make it a default channel'), t('New people join it automatically')]),
     run: async (details, { channelId, isDefault }) =>
       details.changed((await details.parts.client.call('SetChannelDefault', { channelId, isDefault: !isDefault }, CALL_OPTIONS)).channel),
   },
   {
     offer: ({ parts: { attention, conversations } }, { channelId, isArchived }) => attention.isOn && conversations.allows('archive', channelId) &&
-      (isArchived ? ['Unarchive the channel', 'It returns to the sidebars of its members'] : ['Archive the channel', 'It can still be read and searched']),
+      (isArchived ? [t('Unarchive the channel'), t('It returns to the sidebars of its members')] : [t('Archive the channel'), t('It can still be read and searched')]),
     async run(details, { channelId, isPrivate, isArchived }) {
       const { client, channels } = details.parts;
-      const title = `Archive ${labelOf({ name: channels.nameOf(channelId), isPrivate })}?`;
-      if (!isArchived && !await confirmed({ title, text: 'It leaves everybody’s sidebar, and nobody can write in it. This can be undone.', action: 'Archive' })) return;
+      const title = t('Archive {channel}?', { channel: labelOf({ name: channels.nameOf(channelId), isPrivate }) });
+      if (!isArchived && !await confirmed({ title, text: t('It leaves everybody’s sidebar, and nobody can write in it. This can be undone.'), action: t('Archive|verb') })) return;
       const { channel } = await client.call('ArchiveChannel', { channelId, isArchived: !isArchived }, CALL_OPTIONS);
       details.close();
       channels.add(channel);
@@ -139,9 +140,9 @@ const CHOICES = [
   },
   {
     offer({ parts: { attention, channels, conversations } }, { channelId, isPrivate, isDirect }) {
-      if (isPrivate && !isDirect) return conversations.isMember && ['Leave the channel', 'Only a member can add you again'];
-      return attention.isOn && channels.isListed(channelId) && (isDirect ? ['Close the conversation', 'It returns with its next message']
-        : ['Leave the channel', isGuest() ? 'You cannot return by yourself' : 'You can still read it, and mentions of you reach your inbox']);
+      if (isPrivate && !isDirect) return conversations.isMember && [t('Leave the channel'), t('Only a member can add you again')];
+      return attention.isOn && channels.isListed(channelId) && (isDirect ? [t('Close the conversation'), t('It returns with its next message')]
+        : [t('Leave the channel'), isGuest() ? t('You cannot return by yourself') : t('You can still read it, and mentions of you reach your inbox')]);
     },
     run: (details, { channelId }) => details.leave(channelId),
   },
@@ -156,7 +157,7 @@ function choicesPart(details, opened) {
     const choice = button('', () => {
       problem.hidden = true;
       run(details, channel).catch((error) => {
-        setText(problem, `That did not work. ${describe(error)}`);
+        setText(problem, `${t('That did not work.')} ${describe(error)}`);
         problem.hidden = false;
         problem.scrollIntoView({ block: 'nearest' });
       });
@@ -182,7 +183,7 @@ function choicesPart(details, opened) {
 /** @type {typeof quickButtons} */
 export function aboutTab(details, opened) {
   const facts = make('p');
-  const creator = opened.creatorId ? make('p', { class: 'part-note' }, 'Created by ', nameElement(opened.creatorId)) : null;
+  const creator = opened.creatorId ? make('p', { class: 'part-note' }, ...tParts('Created by {name}', { name: nameElement(opened.creatorId) })) : null;
   const [quick, ...others] = [quickButtons, topicPart, choicesPart].map((build) => build(details, opened));
   return {
     content: [make('section', { class: 'part' }, facts, creator, ...quick.content), ...others.flatMap(({ content }) => content)],

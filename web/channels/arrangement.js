@@ -1,6 +1,7 @@
 // How an account has arranged its sidebar, as preferences: stars, sections of its own, and what is folded.
 // A change is a function from the preferences to what must be written. It can be applied to the newest ones, so that it
 // keeps what another device has changed meanwhile, and applying it twice does no harm.
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {Map<string, string>} Preferences */
 /** @typedef {(preferences: Preferences) => [key: string, value: string][]} Change */
@@ -75,7 +76,7 @@ export function group(channels, { starred, sections }) {
  */
 function fitted(channelIds, toText, isListed) {
   const text = [toText(channelIds), toText(channelIds.filter(isListed))].find((each) => encoder.encode(each).length <= VALUE_BYTES_MAX);
-  if (text === undefined) throw new Error('this section is full. Take a conversation out of it first');
+  if (text === undefined) throw new Error(t('this section is full. Take a conversation out of it first'));
   return text;
 }
 
@@ -89,7 +90,7 @@ const stored = ({ id, name, channelIds }, isListed = () => true) =>
  */
 function existing(sections, id) {
   const section = sections.find((other) => other.id === id);
-  if (!section) throw new Error('this section was deleted on another device');
+  if (!section) throw new Error(t('this section was deleted on another device'));
   return section;
 }
 
@@ -125,7 +126,7 @@ export const move = (channelId, id, isListed) => (preferences) => {
 export const addSection = (section) => (preferences) => {
   const { sections } = arrangementOf(preferences);
   if (sections.some(({ id }) => id === section.id)) return [];
-  if (sections.length >= SECTIONS_MAX) throw new Error(`you can have ${SECTIONS_MAX} sections. Delete one first`);
+  if (sections.length >= SECTIONS_MAX) throw new Error(tn('you can have {count} section. Delete one first', 'you can have {count} sections. Delete one first', SECTIONS_MAX));
   const taken = new Set(sections.flatMap(({ channelIds }) => channelIds));
   return [stored({ ...section, channelIds: section.channelIds.filter((channelId) => !taken.has(channelId)) })];
 };

@@ -7,15 +7,16 @@ import { ID_BYTES_MAX, explain, slug } from '../lib/format.js';
 import { button as makeButton } from '../lib/forms.js';
 import { isNameAgreed } from './namesakes.js';
 import { PeoplePicker } from '../people/people_picker.js';
+import { t } from '../languages/translate.js';
 
 const CALL_OPTIONS = { retry: true, timeoutMs: 20000 };
 const PRIVATE_NAME_BYTES_MAX = 256;
 const ADDED_MAX = 1000;
 
 const AUDIENCES = {
-  open: 'This channel is public: anybody who can open this page can read it.',
-  public: 'This channel is public: everybody in your team can find it and read all of it, also without joining.',
-  private: 'This channel is private: it is for its members, and any of them can add people. Admins can see its name.',
+  open: t('This channel is public: anybody who can open this page can read it.'),
+  public: t('This channel is public: everybody in your team can find it and read all of it, also without joining.'),
+  private: t('This channel is private: it is for its members, and any of them can add people. Admins can see its name.'),
 };
 
 /** @param {string} id */
@@ -71,7 +72,7 @@ export class ChannelDialog {
     this.#isPrivate.checked = !mayPublic;
     this.#isDefault.parentElement?.toggleAttribute('hidden', !mayDefault);
     this.#isDefault.checked = mayPublic && mayDefault && isFirst;
-    if (this.#isDefault.checked) [this.#name.value, this.#id.value] = ['General', 'general'];
+    if (this.#isDefault.checked) [this.#name.value, this.#id.value] = [t('General|name of the first channel'), 'general'];
     acquit(this.#form);
     this.#isIdOwn = false;
     this.#showKind();
@@ -95,7 +96,7 @@ export class ChannelDialog {
     part('channel-if-private').hidden = !isPrivate;
     this.#id.disabled = isPrivate; // or the form would require it
     if (!isPrivate || this.#picker) return;
-    this.#picker = new PeoplePicker({ max: ADDED_MAX, present: new Map([[subject, 'You']]) });
+    this.#picker = new PeoplePicker({ max: ADDED_MAX, present: new Map([[subject, t('You')]]) });
     part('channel-if-private').append(this.#picker.element);
   }
 
@@ -110,24 +111,24 @@ export class ChannelDialog {
     const history = inputOf('channel-history').checked ? 'ALL' : 'SINCE_JOIN';
     button.disabled = true;
     this.#error.hidden = true;
-    let failure = 'It was not created';
+    let failure = t('It was not created');
     try {
-      const isAgreed = await isNameAgreed(this.#client, isPrivate ? { name } : { name, channelId }, 'Create anyway', 'CreateChannel');
+      const isAgreed = await isNameAgreed(this.#client, isPrivate ? { name } : { name, channelId }, t('Create anyway'), 'CreateChannel');
       if (isAgreed && isPrivate) {
         const { channel } = await this.#client.call('CreatePrivateChannel', { name, memberIds, history }, CALL_OPTIONS);
         this.#dialog.close();
         this.#onCreated(channel, true);
       } else if (isAgreed) {
         const made = await this.#client.call('CreateChannel', { channelId, name }, CALL_OPTIONS);
-        failure = 'It was created, but new people do not join it';
+        failure = t('It was created, but new people do not join it');
         if (isDefault) await this.#client.call('SetChannelDefault', { channelId: made.channelId, isDefault }, CALL_OPTIONS);
         this.#dialog.close();
         this.#onCreated({ channelId: made.channelId, name: made.name }, made.created);
       }
     } catch (/** @type {any} */ problem) {
-      setText(this.#error, `${failure}: ${explain(problem)}.`);
+      setText(this.#error, t('{failure}: {reason}.', { failure, reason: explain(problem) }));
       if (problem.reason === 'CHANNEL_IN_TRASH') {
-        this.#error.append(' Choose another id, or bring that one back with its messages. ', makeButton('Restore it', () => this.#restore(channelId), 'text-button'));
+        this.#error.append(` ${t('Choose another id, or bring that one back with its messages.')} `, makeButton(t('Restore it'), () => this.#restore(channelId), 'text-button'));
       }
       this.#error.hidden = false;
     }
@@ -142,7 +143,7 @@ export class ChannelDialog {
     } catch (/** @type {any} */ problem) {
       const isRefused = problem.reason === 'CHANNEL_NOT_FOUND' || problem.code === Status.PERMISSION_DENIED;
       this.#id.focus(); // the button goes
-      setText(this.#error, isRefused ? 'You cannot restore that channel. Ask an admin, or choose another id.' : `It was not restored: ${explain(problem)}.`);
+      setText(this.#error, isRefused ? t('You cannot restore that channel. Ask an admin, or choose another id.') : t('It was not restored: {reason}.', { reason: explain(problem) }));
     }
   }
 }

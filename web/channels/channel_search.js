@@ -3,6 +3,7 @@
 import { compareChannels } from './channels.js';
 import { explain, slug } from '../lib/format.js';
 import { whenConnected } from '../lib/connection.js';
+import { t, tn } from '../languages/translate.js';
 
 const PAUSE_MS = 200; // pause after the last key
 const FOUND_MAX = 100;
@@ -46,11 +47,11 @@ export class ChannelSearch {
         const { channels, hasMore } = await whenConnected(null, () => this.#channels.find(prefix, FOUND_MAX));
         if (this.#text !== text) return;
         for (const channel of channels) found.set(channel.channelId, channel);
-        if (hasMore) note = `More than ${FOUND_MAX} channels match. Type more of the name.`;
+        if (hasMore) note = tn('More than {count} channel matches. Type more of the name.', 'More than {count} channels match. Type more of the name.', FOUND_MAX);
       }
     } catch (error) {
       if (this.#text !== text) return;
-      note = `The search failed: ${explain(error)}.`;
+      note = t('The search failed: {reason}.', { reason: explain(error) });
       setTimeout(() => this.#again(text), 2000);
     }
     this.found = [...found.values()].sort(compareChannels);

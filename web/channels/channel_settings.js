@@ -10,6 +10,7 @@ import { hookSettings } from './hook_settings.js';
 import { isNameAgreed } from './namesakes.js';
 import { whenConnected } from '../lib/connection.js';
 import { held } from '../lib/held_calls.js';
+import { commaList, t, tn } from '../languages/translate.js';
 
 const CALL_MS = 20000;
 
@@ -23,7 +24,7 @@ class Limit {
   constructor({ id, label, note, scale }) {
     this.#scale = scale;
     this.input = make('input', {
-      id, type: 'number', min: '0', max: '9000000', step: 'any', inputmode: 'decimal', placeholder: 'no limit', 'aria-describedby': `${id}-note`,
+      id, type: 'number', min: '0', max: '9000000', step: 'any', inputmode: 'decimal', placeholder: t('no limit'), 'aria-describedby': `${id}-note`,
     });
     this.element = make('div', { class: 'field' },
       make('label', { for: id }, label), make('small', { id: `${id}-note` }, note), this.input);
@@ -43,6 +44,14 @@ class Limit {
 const field = (id, label, note, attributes) => make('div', { class: 'field' },
   make('label', { for: id }, label), make('small', { id: `${id}-note` }, note), make('input', { id, 'aria-describedby': `${id}-note`, ...attributes }));
 
+/** @param {import('../messages/history_scan.js').Scan | null} scan */
+function purgeTitle(scan) {
+  if (!scan) return t('Remove the messages?');
+  const count = scan.messages.length;
+  if (scan.isWhole) return tn('Remove {count} message?', 'Remove {count} messages?', count);
+  return count > 0 ? tn('Remove at least {count} message?', 'Remove at least {count} messages?', count) : t('Remove an unknown number of messages?');
+}
+
 export class ChannelSettings {
   #client;
   #allows;
@@ -55,33 +64,33 @@ export class ChannelSettings {
   #channel = null; // as the cluster had it when the tab was opened
   #isBusy = false;
   #limits = {
-    maxMessages: new Limit({ id: 'settings-messages', label: 'Messages', note: 'the most to keep; edits, reactions, deletions and changes of members count too', scale: 1 }),
-    maxBytes: new Limit({ id: 'settings-size', label: 'Size', note: 'the most to keep, in MiB, with files', scale: 1024 * 1024 }),
-    maxAgeMs: new Limit({ id: 'settings-age', label: 'Age', note: 'how many days to keep a message', scale: 24 * 3600 * 1000 }),
+    maxMessages: new Limit({ id: 'settings-messages', label: t('Messages'), note: t('the most to keep; edits, reactions, deletions and changes of members count too'), scale: 1 }),
+    maxBytes: new Limit({ id: 'settings-size', label: t('Size'), note: t('the most to keep, in MiB, with files'), scale: 1024 * 1024 }),
+    maxAgeMs: new Limit({ id: 'settings-age', label: t('Age|of a message'), note: t('how many days to keep a message'), scale: 24 * 3600 * 1000 }),
   };
 
   #facts = make('p', { class: 'cluster-summary' });
   #problem = make('p', { class: 'form-error', role: 'alert', hidden: '' });
   #name = make('input', { id: 'settings-name', dir: 'auto', maxlength: '200', required: '', autocomplete: 'off' });
   #managing = make('form', { id: 'settings-form' },
-    make('div', { class: 'field' }, make('label', { for: 'settings-name' }, 'Name'), this.#name),
-    make('fieldset', { class: 'limits' }, make('legend', {}, 'Remove old messages automatically'),
+    make('div', { class: 'field' }, make('label', { for: 'settings-name' }, t('Name')), this.#name),
+    make('fieldset', { class: 'limits' }, make('legend', {}, t('Remove old messages automatically')),
       ...Object.values(this.#limits).map(({ element }) => element)),
-    make('menu', {}, make('li', {}, make('button', { type: 'submit', class: 'button primary' }, 'Save'))));
+    make('menu', {}, make('li', {}, make('button', { type: 'submit', class: 'button primary' }, t('Save')))));
 
   #hooks = make('div');
 
-  #before = field('settings-before', 'Sent before', 'leave it empty to remove all', { type: 'datetime-local' });
+  #before = field('settings-before', t('Sent before'), t('leave it empty to remove all'), { type: 'datetime-local' }); // not translated: an id
   #purging = make('form', { class: 'settings-part' },
-    make('h3', {}, 'Remove messages now'), this.#before,
-    make('menu', {}, make('li', {}, make('button', { type: 'submit', class: 'button' }, 'Remove…'))));
+    make('h3', {}, t('Remove messages now')), this.#before,
+    make('menu', {}, make('li', {}, make('button', { type: 'submit', class: 'button' }, t('Remove…')))));
 
   #ending = make('form', { class: 'settings-part' },
-    make('h3', {}, 'Delete the channel'),
+    make('h3', {}, t('Delete the channel')),
     make('p'),
-    make('menu', {}, make('li', {}, make('button', { type: 'submit', class: 'button danger' }, 'Delete…'))));
+    make('menu', {}, make('li', {}, make('button', { type: 'submit', class: 'button danger' }, t('Delete…')))));
 
-  element = make('div', { id: 'channel-settings' }, 'Loading…');
+  element = make('div', { id: 'channel-settings' }, t('Loading…'));
 
   // `onChanged` gets the channel, `onDeleted` its id. allows(right, channelId): what the user may do.
   constructor({ client, allows, nameOf, remove, onDone, onChanged, onDeleted }) {
@@ -114,7 +123,7 @@ export class ChannelSettings {
   }
 
   #fail(error) {
-    setText(this.#problem, `That did not work: ${explain(error)}.`);
+    setText(this.#problem, t('That did not work: {reason}.', { reason: explain(error) }));
     this.#problem.hidden = false;
     this.#problem.scrollIntoView({ block: 'nearest' });
   }
@@ -127,7 +136,7 @@ export class ChannelSettings {
     this.#managing.querySelector('.limits').hidden = !this.#allows('manage', channelId);
     const mayTrash = this.#allows('trash', channelId);
     this.#ending.hidden = !mayTrash && !this.#allows('delete', channelId);
-    setText(this.#ending.querySelector('p'), mayTrash ? 'It moves to the trash, from where you can restore it for a while.' : 'With all its messages, for everybody.');
+    setText(this.#ending.querySelector('p'), mayTrash ? t('It moves to the trash, from where you can restore it for a while.') : t('With all its messages, for everybody.'));
     this.#purging.hidden = !this.#allows('purge', channelId);
   }
 
@@ -153,15 +162,15 @@ export class ChannelSettings {
     const shown = this.#channel;
     const size = byteCount(Number(channel.storedBytes));
     setText(this.#facts, size);
-    this.#countUpTo(Number(channel.lastSequence)).then((count) => {
-      if (this.#channel === shown && count) setText(this.#facts, `${count}, ${size}`);
+    this.#scanUpTo(Number(channel.lastSequence)).then((scan) => {
+      if (this.#channel === shown && scan) setText(this.#facts, commaList([countText(scan), size]));
     });
   }
 
-  // Resolves to words such as "12 messages"; '' if the user may not read them.
-  #countUpTo(sequence) {
+  // Resolves to null if the user may not read the messages.
+  #scanUpTo(sequence) {
     const { channelId, firstSequence } = this.#channel;
-    return scanHistory(this.#client, channelId, Number(firstSequence) - 1, sequence).then(countText, () => '');
+    return scanHistory(this.#client, channelId, Number(firstSequence) - 1, sequence).catch(() => null);
   }
 
   async #save() {
@@ -170,11 +179,11 @@ export class ChannelSettings {
     const limits = Object.entries(this.#limits);
     const params = { channelId, name: this.#name.value.trim() };
     if (params.name === (name || channelId)) delete params.name;
-    else if (!await isNameAgreed(this.#client, params, 'Rename anyway')) return;
+    else if (!await isNameAgreed(this.#client, params, t('Rename anyway'))) return;
     if (limits.some(([, limit]) => limit.isChanged)) {
       params.retention = { ...retention, ...Object.fromEntries(limits.map(([key, limit]) => [key, limit.value])) };
       const isAgreed = await confirmed({
-        title: 'Change what is kept?', text: 'The oldest messages beyond the new limits are removed at once, for everybody. They do not come back.', action: 'Change',
+        title: t('Change what is kept?'), text: t('The oldest messages beyond the new limits are removed at once, for everybody. They do not come back.'), action: t('Change|verb'),
       });
       if (!isAgreed) return;
     }
@@ -196,14 +205,14 @@ export class ChannelSettings {
     const { channelId, name, firstSequence } = this.#channel;
     const upToSequence = await held('PurgeChannel', () => this.#lastBefore());
     if (upToSequence < Number(firstSequence)) {
-      setText(this.#problem, 'No message is as old as that.');
+      setText(this.#problem, t('No message is as old as that.'));
       this.#problem.hidden = false;
       return;
     }
     const isAgreed = await confirmed({
-      title: `Remove ${await this.#countUpTo(upToSequence) || 'the messages'}?`,
-      text: `They are removed from ${name || channelId} for everybody, with their reactions and files, and do not come back.`,
-      action: 'Remove',
+      title: purgeTitle(await this.#scanUpTo(upToSequence)),
+      text: t('They are removed from {channel} for everybody, with their reactions and files, and do not come back.', { channel: name || channelId }),
+      action: t('Remove'),
     });
     if (!isAgreed) return;
     await this.#call('PurgeChannel', { channelId, upToSequence: String(upToSequence) });

@@ -19,6 +19,7 @@ import { place, session, slices, tab } from '../store/state.js';
 import { actions } from '../store/actions.js';
 import { isProvisional, provisionalChannel } from '../people/new_directs.js';
 import { overrides } from '../store/overrides.js';
+import { t } from '../languages/translate.js';
 
 const withCounts = onDemand(() => import('./message_counts.js'), { isOptional: true });
 
@@ -293,7 +294,7 @@ export class Channels {
   // Loads the names of channels that the user may read, such as those of search hits.
   learn(channelIds) { return this.#lookUp(channelIds, session.isJoinedOnly); }
 
-  nameOf(channelId) { return this.about(channelId)?.name || (this.isPrivate(channelId) ? 'Private conversation' : channelId); }
+  nameOf(channelId) { return this.about(channelId)?.name || (this.isPrivate(channelId) ? t('Private conversation') : channelId); }
 
   // A channel that is not listed is classified by the form of its id.
   isPrivate(channelId) { return this.about(channelId)?.isPrivate ?? isPrivateId(channelId); }

@@ -4,6 +4,7 @@ import { make } from '../lib/dom.js';
 import { form } from '../lib/forms.js';
 import { addMembers } from '../guests/guests.js';
 import { PeoplePicker } from '../people/people_picker.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 
@@ -28,13 +29,13 @@ function openForm({ id, title, submit, action }, ...fields) {
 export function openNewDirect(chosen, open, goTo) {
   const picker = new PeoplePicker({ max: DIRECT_OTHERS_MAX, chosen });
   const action = async () => {
-    if (picker.userIds.length === 0) throw new Error('choose somebody first, or yourself for private notes');
+    if (picker.userIds.length === 0) throw new Error(t('choose somebody first, or yourself for private notes'));
     const channelId = await open(picker.userIds);
     dialog.close();
     goTo(channelId);
   };
-  const dialog = openForm({ id: 'direct', title: 'New direct message', submit: 'Open conversation', action },
-    make('p', { class: 'part-note' }, `Choose up to ${DIRECT_OTHERS_MAX} people. Nobody can be added later.`), picker.element);
+  const dialog = openForm({ id: 'direct', title: t('New direct message'), submit: t('Open conversation'), action },
+    make('p', { class: 'part-note' }, tn('Choose up to {count} person. Nobody can be added later.', 'Choose up to {count} people. Nobody can be added later.', DIRECT_OTHERS_MAX)), picker.element);
   return dialog;
 }
 
@@ -44,10 +45,10 @@ export function openNewDirect(chosen, open, goTo) {
  * @param {string[]} memberIds
  */
 export function openAddMembers(client, channel, memberIds) {
-  const picker = new PeoplePicker({ max: ADDED_MAX, present: new Map(memberIds.map((userId) => [userId, 'Member'])) });
+  const picker = new PeoplePicker({ max: ADDED_MAX, present: new Map(memberIds.map((userId) => [userId, t('Member')])) });
   const action = async () => {
-    if (picker.userIds.length === 0) throw new Error('choose somebody first');
+    if (picker.userIds.length === 0) throw new Error(t('choose somebody first'));
     if (await addMembers(client, channel, picker.userIds)) dialog.close();
   };
-  const dialog = openForm({ id: 'add-members', title: 'Add people', submit: 'Add', action }, picker.element);
+  const dialog = openForm({ id: 'add-members', title: t('Add people'), submit: t('Add'), action }, picker.element);
 }

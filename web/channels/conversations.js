@@ -13,6 +13,7 @@ import { references } from '../references.js';
 import { follow, watch } from '../store/effects.js';
 import { place } from '../store/state.js';
 import { openDirect } from '../people/new_directs.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 
@@ -94,10 +95,10 @@ export class Conversations {
     const [posting, replying] = /** @type {const} */ (['posting', 'replying']).map((rule) => refusalOf(channel, rule));
     const mayReply = hasThreads && !replying;
     const refusals = posting ? {
-      channel: `${posting} You can ${mayReply ? 'reply in threads and ' : ''}react.`,
+      channel: `${posting} ${mayReply ? t('You can reply in threads and react.') : t('You can react.')}`,
       thread: mayReply ? '' : policyText(channel, replying ? ['posting', 'replying'] : ['posting']),
     } : {};
-    const audience = !channel?.hasGuests || isGuest() ? '' : channel.isDirect ? 'This conversation includes a guest.' : 'Guests can read this channel.';
+    const audience = !channel?.hasGuests || isGuest() ? '' : channel.isDirect ? t('This conversation includes a guest.') : t('Guests can read this channel.');
     return { refusals, audience };
   }
 
@@ -131,7 +132,7 @@ export class Conversations {
     const isPrivate = channelId !== null && this.#channels.isPrivate(channelId);
     const sign = part('channel-sign');
     if (!isPrivate || channel?.isDirect) sign.replaceChildren(isPrivate || channelId === null ? '' : '# ');
-    else if (!sign.firstElementChild) sign.replaceChildren(icon('lock', 'Private'));
+    else if (!sign.firstElementChild) sign.replaceChildren(icon('lock', t('Private|channel')));
     showTitle(part('channel-title-name'), channel, name, this.#login.subject);
   }
 

@@ -10,6 +10,7 @@ import { watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
 import { replaceAddress } from '../lib/trail.js';
 import { isProvisional } from '../people/new_directs.js';
+import { t } from '../languages/translate.js';
 
 /**
  * @typedef {object} Parts
@@ -60,7 +61,7 @@ export class Departures {
   moved(oldId, newId) {
     const { channels, timeline, outbox, composer, showChannel } = this.#parts;
     const isOpen = timeline.channelId === oldId;
-    const news = isOpen && !isProvisional(oldId) && channels.get(oldId) && 'This channel is now private.';
+    const news = isOpen && !isProvisional(oldId) && channels.get(oldId) && t('This channel is now private.');
     if (isOpen) timeline.close(); // which stores the place
     const hasDrafts = memory.moveChannel(oldId, newId);
     outbox.move(oldId, newId);
@@ -167,7 +168,9 @@ export class Departures {
       erase?.();
       alert.remove();
     };
-    const alert = alertWith(`A conversation is no longer available, and you had unsent ${files.length > 0 ? 'files' : 'text'} in it.`, 'Show',
+    const news = files.length > 0 ? t('A conversation is no longer available, and you had unsent files in it.')
+      : t('A conversation is no longer available, and you had unsent text in it.');
+    const alert = alertWith(news, t('Show'),
       () => withDialog(({ openUnsent }) => openUnsent({ texts, files, isStored: erase !== undefined, discard })));
     return alert;
   }

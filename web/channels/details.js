@@ -2,13 +2,13 @@
 // The panel itself, details_panel.js, loads on demand.
 import { confirmed } from '../lib/confirm.js';
 import { part, setText } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
 import { addMembers, isGuest } from '../guests/guests.js';
 import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
 import { afterChange, follow, watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
 import { actions } from '../store/actions.js';
+import { locale, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 /** @typedef {'About' | 'Members' | 'Pins' | 'Notifications' | 'Settings'} TabName */
@@ -45,8 +45,8 @@ export class Details {
   /** @param {Parts} parts */
   constructor(parts) {
     this.parts = parts;
-    part('details-button').addEventListener('click', () => this.open('About'));
-    part('people-button').addEventListener('click', () => this.open('Members'));
+    part('details-button').addEventListener('click', () => this.open());
+    part('people-button').addEventListener('click', () => this.open('Members')); // not translated: an id
     watch(() => this.channel?.channelId, () => {
       this.close();
       this.#countIn(COUNT_DELAY_MS);
@@ -68,9 +68,9 @@ export class Details {
     const { channel, memberCount: count } = this;
     const people = part('people-button');
     people.hidden = !channel || (channel.isDirect && channel.memberIds.length <= 2);
-    people.title = count === undefined ? 'Who is here' : plural(count, 'member');
+    people.title = count === undefined ? t('Who is here') : tn('{count} member', '{count} members', count);
     people.setAttribute('aria-label', people.title);
-    setText(part('people-count'), count?.toLocaleString() ?? '');
+    setText(part('people-count'), count?.toLocaleString(locale) ?? '');
     part('details-button').hidden = !channel;
     part('channel-muted').hidden = !channel || !memory.isMuted(channel.channelId);
   }
@@ -86,7 +86,7 @@ export class Details {
   }
 
   /** @param {TabName} first */
-  open(first = 'About') {
+  open(first = 'About') { // not translated: an id
     return withPanel(({ openPanel }) => {
       this.close();
       if (this.channel) this.#panel = openPanel(this, this.channel, first);
@@ -124,7 +124,7 @@ export class Details {
    */
   async invite(channelId, userIds, isAgreed) {
     const { client, channels } = this.parts;
-    if (channels.get(channelId)?.isDirect) throw new Error('nobody can be added to a direct message. Start a new one with everybody');
+    if (channels.get(channelId)?.isDirect) throw new Error(t('nobody can be added to a direct message. Start a new one with everybody'));
     return addMembers(client, { channelId, isPrivate: channels.isPrivate(channelId) }, userIds, isAgreed);
   }
 
@@ -145,14 +145,15 @@ export class Details {
     const { channels, attention, timeline, goTo } = this.parts;
     const { isPrivate, isDirect, memberCount, lastSequence } = channels.get(channelId) ?? {};
     if (!isDirect && (isPrivate || isGuest())) {
-      const text = isPrivate && memberCount === 1 ? 'You are the last member, so the channel is deleted with all its messages.'
-        : isPrivate ? `You can no longer read its messages, until a member adds you again.${this.parts.conversations.allows('manage', channelId) ? ' Any webhooks of yours in it pause until its owner adopts them.' : ''}`
-          : 'You can no longer read its messages. As a guest you cannot return by yourself: an admin has to add you again.';
-      if (!await confirmed({ title: `Leave ${channels.nameOf(channelId)}?`, text, action: 'Leave' })) return false;
+      const hooks = this.parts.conversations.allows('manage', channelId) ? ` ${t('Any webhooks of yours in it pause until its owner adopts them.')}` : '';
+      const text = isPrivate && memberCount === 1 ? t('You are the last member, so the channel is deleted with all its messages.')
+        : isPrivate ? t('You can no longer read its messages, until a member adds you again.') + hooks
+          : t('You can no longer read its messages. As a guest you cannot return by yourself: an admin has to add you again.');
+      if (!await confirmed({ title: t('Leave {channel}?', { channel: channels.nameOf(channelId) }), text, action: t('Leave') })) return false;
       await actions.submit('listed', channelId, { channelId, isListed: false, isForGood: true, memberCount });
     } else {
-      if (!attention.isOn) throw new Error('without an account, every conversation stays in your list. You can mute it instead');
-      if (!channels.isListed(channelId)) throw new Error('it is not in your list');
+      if (!attention.isOn) throw new Error(t('without an account, every conversation stays in your list. You can mute it instead'));
+      if (!channels.isListed(channelId)) throw new Error(t('it is not in your list'));
       await actions.submit('listed', channelId, { channelId, isListed: false, isDirect, lastSequence });
     }
     if (timeline.channelId === channelId) goTo('', { replace: true });

@@ -9,6 +9,7 @@ import { membersTab } from './members_tab.js';
 import { noticesTab } from './notices_tab.js';
 import { pinsTab } from './pins_tab.js';
 import { follow, scope } from '../store/effects.js';
+import { t, tParts } from '../languages/translate.js';
 
 /** @typedef {import('./details.js').Details} Details */
 /** @typedef {import('./details.js').Channel} Channel */
@@ -33,14 +34,15 @@ function settingsTab(details, { channelId }) {
   return { content: [settings.element], follow: () => settings.offer(channelId) };
 }
 
-/** @type {{name: import('./details.js').TabName, view: typeof settingsTab, isOffered?: (details: Details, channel: Channel) => boolean}[]} */
+/** @type {{name: import('./details.js').TabName, label: string, view: typeof settingsTab, isOffered?: (details: Details, channel: Channel) => boolean}[]} */
 const TABS = [
-  { name: 'About', view: aboutTab },
-  { name: 'Members', view: membersTab },
-  { name: 'Pins', view: pinsTab, isOffered: ({ parts }) => parts.attention.isOn },
-  { name: 'Notifications', view: noticesTab },
+  { name: 'About', label: t('About|a conversation'), view: aboutTab }, // not translated: an id
+  { name: 'Members', label: t('Members'), view: membersTab }, // not translated: an id
+  { name: 'Pins', label: t('Pins'), view: pinsTab, isOffered: ({ parts }) => parts.attention.isOn }, // not translated: an id
+  { name: 'Notifications', label: t('Notifications'), view: noticesTab }, // not translated: an id
   {
-    name: 'Settings',
+    name: 'Settings', // not translated: an id
+    label: t('Settings'),
     view: settingsTab,
     isOffered: ({ parts }, { channelId }) => /** @type {const} */ (['rename', 'purge', 'delete', 'trash']).some((right) => parts.conversations.allows(right, channelId)),
   },
@@ -55,10 +57,10 @@ export function openPanel(details, opened, first) {
   const channel = () => details.channel ?? opened;
   let stopTab = () => {};
   const heading = make('bdi');
-  const title = [make('span', { class: 'visually-hidden' }, 'Details of '), heading];
+  const title = tParts('Details of {channel}', { channel: heading }).map((piece) => (piece === heading ? piece : make('span', { class: 'visually-hidden' }, piece)));
   const showTitle = () => setText(heading, labelOf({ name: details.parts.channels.nameOf(opened.channelId), isPrivate: opened.isPrivate }));
-  const tabs = TABS.map(({ name, view, isOffered }) => ({
-    label: name === 'Members' && details.memberCount === undefined ? 'People' : name,
+  const tabs = TABS.map(({ name, label, view, isOffered }) => ({
+    label: name === 'Members' && details.memberCount === undefined ? t('People') : label,
     isOffered: () => isOffered?.(details, channel()) ?? true,
     render() {
       stopTab();

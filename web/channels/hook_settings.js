@@ -2,12 +2,13 @@
 import { HookList, URL_BYTES_MAX } from '../accounts/hook_list.js';
 import { make } from '../lib/dom.js';
 import { CALL_OPTIONS, field, form, input, secret } from '../lib/forms.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 
 const NAME_BYTES_MAX = 64;
-const KINDS = { INCOMING: 'Incoming: a program posts here', JSON: 'Outgoing: signed JSON', SLACK: 'Outgoing: Slack’s format' };
-const ONCE = 'Copy it now. It is not shown again.';
+const KINDS = { INCOMING: t('Incoming: a program posts here'), JSON: t('Outgoing: signed JSON'), SLACK: t('Outgoing: Slack’s format') };
+const ONCE = t('Copy it now. It is not shown again.');
 
 /**
  * @param {Client} client
@@ -16,8 +17,8 @@ const ONCE = 'Copy it now. It is not shown again.';
 async function createIncoming(client, params) {
   const created = await client.call('CreateIncomingHook', params, CALL_OPTIONS);
   const url = created.url || new URL(`..${created.path}`, import.meta.url).href;
-  return make('div', {}, secret('hook-secret', 'Webhook URL', url, ONCE),
-    secret('hook-curl', 'Try it', `curl -d 'Hello' '${url.replaceAll('\'', '%27')}'`, 'Anybody who has the URL can post.'));
+  return make('div', {}, secret('hook-secret', t('Webhook URL'), url, ONCE),
+    secret('hook-curl', t('Try it'), `curl -d 'Hello' '${url.replaceAll('\'', '%27')}'`, t('Anybody who has the URL can post.')));
 }
 
 /**
@@ -27,9 +28,9 @@ async function createIncoming(client, params) {
  */
 function creationForm(client, channelId, onCreated) {
   const kind = make('select', { id: 'hook-kind' }, ...Object.entries(KINDS).map(([value, label]) => make('option', { value }, label)));
-  const name = input('hook-name', { required: '', autocomplete: 'off', placeholder: 'Alertmanager', dir: 'auto' }, { bytesMax: NAME_BYTES_MAX });
-  const url = input('hook-url', { type: 'url', required: '', autocomplete: 'off', placeholder: 'https://' }, { bytesMax: URL_BYTES_MAX });
-  const urlField = field('Receiver’s URL', url, 'it gets all new messages of this channel');
+  const name = input('hook-name', { required: '', autocomplete: 'off', placeholder: 'Alertmanager', dir: 'auto' }, { bytesMax: NAME_BYTES_MAX }); // not translated: a product
+  const url = input('hook-url', { type: 'url', required: '', autocomplete: 'off', placeholder: 'https://', dir: 'ltr' }, { bytesMax: URL_BYTES_MAX }); // not translated: a URL
+  const urlField = field(t('Receiver’s URL'), url, t('it gets all new messages of this channel'));
   const offerUrl = () => {
     url.disabled = kind.value === 'INCOMING';
     urlField.hidden = url.disabled;
@@ -39,7 +40,7 @@ function creationForm(client, channelId, onCreated) {
   /** @param {{channelId: string, name: string}} params */
   const createOutgoing = async (params) => {
     const created = await client.call('CreateOutgoingHook', { ...params, url: url.value, format: kind.value }, CALL_OPTIONS);
-    return secret('hook-secret', 'Signing secret', created.secret, ONCE);
+    return secret('hook-secret', t('Signing secret'), created.secret, ONCE);
   };
   const action = async () => {
     const params = { channelId, name: name.value.trim() };
@@ -49,7 +50,7 @@ function creationForm(client, channelId, onCreated) {
     onCreated();
     return shown;
   };
-  return form({ id: 'hook-form', submit: 'Create webhook', action, look: '' }, field('Kind', kind), field('Webhook title', name), urlField);
+  return form({ id: 'hook-form', submit: t('Create webhook'), action, look: '' }, field(t('Kind'), kind), field(t('Webhook title'), name), urlField);
 }
 
 /**
@@ -61,6 +62,6 @@ function creationForm(client, channelId, onCreated) {
 export function hookSettings(client, channelId) {
   const list = new HookList(client, { channelId });
   return make('section', { class: 'settings-part', 'aria-labelledby': 'hooks-title' },
-    make('h3', { id: 'hooks-title' }, 'Webhooks'),
-    make('p', { class: 'part-note' }, 'A webhook lets another program post here, or sends that program every new message.'), list.element, creationForm(client, channelId, () => list.load()));
+    make('h3', { id: 'hooks-title' }, t('Webhooks')),
+    make('p', { class: 'part-note' }, t('A webhook lets another program post here, or sends that program every new message.')), list.element, creationForm(client, channelId, () => list.load()));
 }

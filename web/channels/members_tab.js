@@ -4,7 +4,6 @@ import { confirmed } from '../lib/confirm.js';
 import { openAddMembers } from './conversation_dialogs.js';
 import { directory } from '../people/directory.js';
 import { make, setText } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
 import { CALL_OPTIONS, button, describe } from '../lib/forms.js';
 import { isGuest, queueMembers } from '../guests/guests.js';
 import { avatar, nameElement, nameText } from '../people/names.js';
@@ -13,6 +12,7 @@ import { follow, signal, watch } from '../store/effects.js';
 import { place } from '../store/state.js';
 import { whenConnected } from '../lib/connection.js';
 import { actions } from '../store/actions.js';
+import { commaList, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').ChannelMember} Member */
 /** @typedef {import('./details.js').Details} Details */
@@ -38,7 +38,8 @@ function presentPeople(details, title, listed) {
   const element = section(title, '', list, more);
   follow(() => {
     const { userIds, count } = place.present;
-    setText(more, count > userIds.size ? `and ${count - userIds.size} more` : count === 0 ? 'Nobody at the moment.' : '');
+    const rest = count - userIds.size;
+    setText(more, rest > 0 ? tn('and {count} more|people', 'and {count} more|people', rest, { count: rest }) : count === 0 ? t('Nobody at the moment.') : '');
   });
   const others = () => [...place.present.userIds].filter((id) => !listed?.().some(({ userId }) => userId === id));
   watch(() => others().sort((a, b) => nameText(a).localeCompare(nameText(b))), (userIds) => {
@@ -57,14 +58,14 @@ class MemberList {
   #members = signal([]);
   #pages = 1;
   #round = 0; // the response to an earlier load is dropped
-  #orphaned = make('p', { class: 'part-note', hidden: '' }, 'The owner’s account is disabled. The member who has been here longest can choose a new one.');
+  #orphaned = make('p', { class: 'part-note', hidden: '' }, t('The owner’s account is disabled. The member who has been here longest can choose a new one.'));
   #count = make('h3');
   #unnamed = make('p', { class: 'part-note', hidden: '' });
   #add;
   #status = make('div', { class: 'part-note', 'aria-live': 'polite' });
   #list = make('ul', { class: 'rows members', tabindex: '-1' });
   #problem = make('p', { class: 'form-error', role: 'alert', hidden: '' });
-  #more = button('Show more', () => {
+  #more = button(t('Show more'), () => {
     this.#pages += 1;
     this.load();
   });
@@ -79,13 +80,16 @@ class MemberList {
     this.#context = { client, me: login.subject, onDone: (/** @type {Channel} */ changed) => details.changed(changed) };
     this.#channel = channel;
     this.#more.hidden = true;
-    this.#add = channel.isDirect ? make('p', { class: 'part-note' }, 'To talk with other people too, start a new direct message.')
-      : button('Add people', () => openAddMembers(client, channel, this.#members.value.map(({ userId }) => userId)), 'button primary');
-    const present = channel.isPrivate ? null : presentPeople(details, 'Also here now', () => this.#members.value);
+    this.#add = channel.isDirect ? make('p', { class: 'part-note' }, t('To talk with other people too, start a new direct message.'))
+      : button(t('Add people'), () => openAddMembers(client, channel, this.#members.value.map(({ userId }) => userId)), 'button primary');
+    const present = channel.isPrivate ? null : presentPeople(details, t('Also here now'), () => this.#members.value);
     const head = channel.isPrivate ? this.#add : make('div', { class: 'members-head' }, this.#count, this.#add);
     const queued = make('div', { class: 'part-note', 'aria-live': 'polite' });
     follow(() => setText(queued, actions.all('members').filter(({ args, isDeferred }) => isDeferred && args.channelId === channel.channelId)
-      .map(({ args }) => `${args.userIds.map(nameText).join(', ')} will be ${args.isAdded ? 'added' : 'removed'} once you are connected.`).join(' ')));
+      .map(({ args }) => {
+        const names = commaList(args.userIds.map(nameText));
+        return args.isAdded ? t('{names} will be added once you are connected.', { names }) : t('{names} will be removed once you are connected.', { names });
+      }).join(' ')));
     this.content = [head, this.#orphaned, this.#problem, queued, this.#status, this.#list, this.#more, this.#unnamed, present];
     watch(() => (channel.isPrivate ? place.memberChecks : details.memberCount), () => this.load());
     watch(() => ({
@@ -103,8 +107,8 @@ class MemberList {
   follow() {
     const { userIds } = place.present;
     this.#add.hidden = !this.#channel.isDirect && !this.#details.parts.conversations.allows('add_members', this.#channel.channelId);
-    setText(this.#count, plural(this.#details.memberCount ?? 0, 'member'));
-    for (const row of this.#list.children) setText(row.querySelector('small'), userIds.has(row.dataset.userId) ? 'Here now' : '');
+    setText(this.#count, tn('{count} member', '{count} members', this.#details.memberCount ?? 0));
+    for (const row of this.#list.children) setText(row.querySelector('small'), userIds.has(row.dataset.userId) ? t('Here now') : '');
   }
 
   async load() {
@@ -135,7 +139,7 @@ class MemberList {
     this.#more.hidden = !hasMore;
     const unnamed = hasMore ? 0 : (counted?.joinedCount ?? 0) - members.length;
     this.#unnamed.hidden = unnamed <= 0;
-    setText(this.#unnamed, `And ${unnamed} without an account, whose names are not known.`);
+    setText(this.#unnamed, tn('And {count} without an account, whose names are not known.', 'And {count} without an account, whose names are not known.', unnamed, { count: unnamed }));
     if (counted && counted.joinedCount !== this.#details.memberCount) this.#details.changed(counted);
     const owner = members.find(({ isOwner }) => isOwner);
     if (owner) directory.refresh(owner.userId, 0);
@@ -149,7 +153,7 @@ class MemberList {
     /** @type {(label: string, change: () => Promise<void>) => HTMLElement} */
     const action = (label, change) => {
       const element = button(label, () => this.#attempt(change), 'text-button');
-      element.setAttribute('aria-label', `${label}: ${nameText(userId)}`);
+      element.setAttribute('aria-label', t('{action}: {name}', { action: label, name: nameText(userId) }));
       return element;
     };
     const { isPrivate } = this.#channel;
@@ -157,9 +161,9 @@ class MemberList {
       : [personButton(this.#details, userId, make('small'))];
     return make('li', { 'data-user-id': userId }, ...person,
       make('span', { class: 'member-actions' },
-        isOwner ? make('span', { class: 'tag is-good' }, 'Owner') : null,
-        isPrivate && (mayChange || !this.#orphaned.hidden) && !isOwner ? action('Make owner', () => this.#makeOwner(userId)) : null,
-        mayChange && userId !== this.#context.me ? action('Remove', () => this.#remove(userId)) : null));
+        isOwner ? make('span', { class: 'tag is-good' }, t('Owner')) : null,
+        isPrivate && (mayChange || !this.#orphaned.hidden) && !isOwner ? action(t('Make owner'), () => this.#makeOwner(userId)) : null,
+        mayChange && userId !== this.#context.me ? action(t('Remove'), () => this.#remove(userId)) : null));
   }
 
   /** @param {() => Promise<void>} change */
@@ -181,22 +185,22 @@ class MemberList {
 
   /** @param {string} userId */
   async #makeOwner(userId) {
-    const text = 'A channel has one owner, who can remove members and messages, and delete the channel. The former owner’s webhooks pause until the new one adopts them.';
-    if (!await confirmed({ title: `Make ${nameText(userId)} the owner?`, text, action: 'Make owner' })) return;
+    const text = t('A channel has one owner, who can remove members and messages, and delete the channel. The former owner’s webhooks pause until the new one adopts them.');
+    if (!await confirmed({ title: t('Make {name} the owner?', { name: nameText(userId) }), text, action: t('Make owner') })) return;
     const { client, onDone } = this.#context;
     onDone((await client.call('SetChannelOwner', { channelId: this.#channel.channelId, userId }, CALL_OPTIONS)).channel);
   }
 
   /** @param {string} userId */
   async #remove(userId) {
-    const text = this.#channel.isPrivate || isGuest(userId) ? 'They lose access to the channel and its history at once. Their messages stay.'
-      : 'The channel leaves their sidebar. It is public, so they can still read it and join again.';
-    if (!await confirmed({ title: `Remove ${nameText(userId)}?`, text, action: 'Remove' })) return;
+    const text = this.#channel.isPrivate || isGuest(userId) ? t('They lose access to the channel and its history at once. Their messages stay.')
+      : t('The channel leaves their sidebar. It is public, so they can still read it and join again.');
+    if (!await confirmed({ title: t('Remove {name}?', { name: nameText(userId) }), text, action: t('Remove') })) return;
     await queueMembers(this.#channel.channelId, { userIds: [userId], isAdded: false });
   }
 }
 
 /** @type {(details: Details, channel: Channel) => import('./details_panel.js').View} */
 export function membersTab(details, channel) {
-  return details.memberCount === undefined ? { content: [presentPeople(details, 'Here now')] } : new MemberList(details, channel);
+  return details.memberCount === undefined ? { content: [presentPeople(details, t('Here now'))] } : new MemberList(details, channel);
 }

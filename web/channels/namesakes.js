@@ -2,6 +2,7 @@
 import { confirmed } from '../lib/confirm.js';
 import { slug } from '../lib/format.js';
 import { held } from '../lib/held_calls.js';
+import { t } from '../languages/translate.js';
 
 const ASK_MS = 3000;
 
@@ -20,6 +21,9 @@ export async function isNameAgreed(client, { name, channelId }, action, method =
   const { channels } = await held(method, () => client.call('ListChannels', { query, limit: 1000 }, { timeoutMs: ASK_MS }).catch(() => ({ channels: [] })));
   const other = channels.find((channel) => !channel.isDirect && channel.channelId !== channelId && fold(channel.name || channel.channelId) === fold(name));
   if (!other) return true;
-  const kind = other.isArchived ? 'An archived channel' : other.isPrivate ? 'A private channel' : 'A channel';
-  return confirmed({ title: 'This name is in use', text: `${kind} is already named “${other.name || other.channelId}”. People may confuse the two.`, action });
+  const values = { name: other.name || other.channelId };
+  const text = other.isArchived ? t('An archived channel is already named “{name}”. People may confuse the two.', values)
+    : other.isPrivate ? t('A private channel is already named “{name}”. People may confuse the two.', values)
+      : t('A channel is already named “{name}”. People may confuse the two.', values);
+  return confirmed({ title: t('This name is in use'), text, action });
 }

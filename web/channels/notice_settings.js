@@ -3,16 +3,17 @@ import { part, setText } from '../lib/dom.js';
 import { memory } from '../lib/memory.js';
 import { watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
+import { t } from '../languages/translate.js';
 
 export const LEVELS = {
-  all: { label: 'All messages', note: 'Whatever arrives while you are away' },
-  mentions: { label: 'Only mentions', note: 'Your name, @here and @channel' },
-  none: { label: 'Nothing', note: 'Mutes the channel' },
+  all: { label: t('All messages'), note: t('Whatever arrives while you are away') },
+  mentions: { label: t('Only mentions'), note: t('Your name, @here and @channel') },
+  none: { label: t('Nothing|to be notified of'), note: t('Mutes the channel') },
 };
 
 /** @typedef {keyof typeof LEVELS} Level */
 
-export const BLOCKED = 'This browser blocks notifications from this site. Allow them in its site settings.';
+export const BLOCKED = t('This browser blocks notifications from this site. Allow them in its site settings.');
 
 export const areNoticesOn = () => memory.wantsNotices && window.Notification?.permission === 'granted';
 

@@ -17,6 +17,7 @@ import { isQuiet } from '../people/status.js';
 import { authorOf, isKnownTo, isReminder, staysInThread, threads } from '../lib/story.js';
 import '../push/sounded.js';
 import { slices } from '../store/state.js';
+import { t } from '../languages/translate.js';
 
 const TEXT_MAX = 200; // characters
 const EMOJI_WAIT_MS = 2000; // if the page's node does not respond
@@ -28,6 +29,9 @@ async function prepare({ text = '', mentioned }) {
   const emoji = /:[\w+-]+:/.test(text) && Promise.race([catalog.load(), new Promise((done) => { setTimeout(done, EMOJI_WAIT_MS); })]);
   await Promise.all([emoji, ...(mentioned?.userIds ?? []).map((id) => directory.account(id) || directory.load(id))]);
 }
+
+/** @type {(name: string, text: string) => string} */
+const bodyOf = (name, text) => (text ? t('{name}: {text}', { name, text }) : t('{name}: a new message', { name }));
 
 export class Notices {
   #client;
@@ -94,8 +98,9 @@ export class Notices {
     if (document.getElementById('app').hidden) return;
     const author = nameText(authorOf(message));
     const label = labelOf({ name: channels.nameOf(channelId), isPrivate: channels.isPrivate(channelId) });
-    const body = `${author}: ${attributedWords({ message: { ...message, text }, editorId }, TEXT_MAX) || 'a new message'}`;
-    const notice = this.#notify(`${author} ${reason === 'REPLY' ? 'replies' : 'mentions you'} in ${label}`, { body, tag: place, data: place });
+    const body = bodyOf(author, attributedWords({ message: { ...message, text }, editorId }, TEXT_MAX));
+    const title = reason === 'REPLY' ? t('{name} replies in {channel}', { name: author, channel: label }) : t('{name} mentions you in {channel}', { name: author, channel: label });
+    const notice = this.#notify(title, { body, tag: place, data: place });
     this.#inboxShown.set(place, { channelId, notice, text });
   }
 
@@ -214,11 +219,11 @@ export class Notices {
     if (this.#progress.get(channelId) !== progress) return; // logged out or removed meanwhile
     const author = nameText(authorOf(chosen));
     let title = labelOf({ ...channel, name: channel.name || channelId });
-    if (isReminder(chosen)) title = 'Reminder';
-    else if (isDirect) title = `${author} writes to you${channel.memberIds.length > 2 ? ' and others' : ''}`;
-    else if (entry === mention) title = `${author} mentions you in ${title}`;
+    if (isReminder(chosen)) title = t('Reminder');
+    else if (isDirect) title = channel.memberIds.length > 2 ? t('{name} writes to you and others', { name: author }) : t('{name} writes to you', { name: author });
+    else if (entry === mention) title = t('{name} mentions you in {channel}', { name: author, channel: title });
     const words = attributedWords({ message: chosen, editorId: chosen.editorId }, TEXT_MAX);
-    const notice = this.#notify(title, { body: `${author}: ${words || 'a new message'}`, tag: channelId, data: placeOf(channelId, chosen), renotify: true });
+    const notice = this.#notify(title, { body: bodyOf(author, words), tag: channelId, data: placeOf(channelId, chosen), renotify: true });
     this.#shown.set(channelId, { notice, sequence: Number(chosen.sequence), checked, isChecking: false, isThreadOnly: chosen.isThreadOnly });
     this.#review(channel);
   }

@@ -3,15 +3,16 @@ import { make, setText } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { memory } from '../lib/memory.js';
 import { BLOCKED, LEVELS, areNoticesOn, levelIn } from './notice_settings.js';
+import { t } from '../languages/translate.js';
 
 /** @param {() => Promise<void>} turnOn */
 function offNote(turnOn) {
   if (areNoticesOn()) return null;
-  if (!('Notification' in window)) return make('p', { class: 'notice-off' }, 'This browser cannot show notifications from this site.');
-  const text = make('span', { role: 'status' }, 'Notifications are off in this browser.');
-  return make('p', { class: 'notice-off' }, text, button('Turn on', async () => {
+  if (!('Notification' in window)) return make('p', { class: 'notice-off' }, t('This browser cannot show notifications from this site.'));
+  const text = make('span', { role: 'status' }, t('Notifications are off in this browser.'));
+  return make('p', { class: 'notice-off' }, text, button(t('Turn on'), async () => {
     await turnOn();
-    setText(text, areNoticesOn() ? 'Notifications are on.' : BLOCKED);
+    setText(text, areNoticesOn() ? t('Notifications are on.') : BLOCKED);
   }, 'text-button'));
 }
 
@@ -21,16 +22,16 @@ export function noticesTab({ parts: { attention, noticeSettings } }, channel) {
   const choices = Object.entries(LEVELS).filter(([level]) => !isDirect || level !== 'mentions').map(([level, { label, note }]) => {
     const radio = make('input', { type: 'radio', name: 'notice-level', value: level });
     radio.addEventListener('change', () => attention.setLevel(channelId, level));
-    const exception = level === 'none' && memory.pushUserId ? ', except for your name' : '';
-    return make('label', {}, radio, make('span', { class: 'row-text' }, label, make('small', {}, note + exception)));
+    const effect = level === 'none' && memory.pushUserId ? t('Mutes the channel, except for your name') : note;
+    return make('label', {}, radio, make('span', { class: 'row-text' }, label, make('small', {}, effect)));
   });
   const quiet = make('input', { type: 'checkbox', checked: memory.noticeLevel === 'mentions' ? '' : null });
   quiet.addEventListener('change', () => { memory.noticeLevel = quiet.checked ? 'mentions' : 'all'; });
   const content = [
     offNote(() => noticeSettings.turn(true)),
-    make('fieldset', { class: 'levels' }, make('legend', {}, 'Notify me of'), ...choices),
-    memory.accountLevels ? make('p', { class: 'part-note' }, 'This applies on all your devices.')
-      : make('label', { class: 'check' }, quiet, 'Only mentions in channels without a setting'),
+    make('fieldset', { class: 'levels' }, make('legend', {}, t('Notify me of')), ...choices),
+    memory.accountLevels ? make('p', { class: 'part-note' }, t('This applies on all your devices.'))
+      : make('label', { class: 'check' }, quiet, t('Only mentions in channels without a setting')),
   ];
   return { content, follow() { for (const { firstChild: radio } of choices) radio.checked = radio.value === levelIn(channel); } };
 }

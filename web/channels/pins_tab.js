@@ -7,6 +7,7 @@ import { hitElement } from '../search/search_hit.js';
 import { signal, watch } from '../store/effects.js';
 import { place } from '../store/state.js';
 import { whenConnected } from '../lib/connection.js';
+import { t } from '../languages/translate.js';
 
 const PAUSE_MS = 1000; // between two loads, however busy the channel is
 
@@ -14,7 +15,7 @@ const PAUSE_MS = 1000; // between two loads, however busy the channel is
 export function pinsTab(details, { channelId }) {
   const { channels, conversations, attention } = details.parts;
   const list = make('ul', { id: 'pin-list', tabindex: '-1' });
-  const status = make('p', { class: 'part-note', role: 'status' }, 'Loading…');
+  const status = make('p', { class: 'part-note', role: 'status' }, t('Loading…'));
   const refusal = make('p', { class: 'part-note' });
   let loadedState = '';
   const loaded = signal([]);
@@ -28,8 +29,8 @@ export function pinsTab(details, { channelId }) {
         return load();
       }, (error) => setText(status, describe(error)));
     const row = hitElement({ editorId: '', ...pin }, [], channels);
-    row.append(make('div', { class: 'details-row' }, make('small', {}, pin.pinnedBy && `Pinned by ${nameText(pin.pinnedBy)}`),
-      conversations.allows('curate', channelId) ? button('Unpin', unpin, 'text-button') : null));
+    row.append(make('div', { class: 'details-row' }, make('small', {}, pin.pinnedBy && t('Pinned by {name}', { name: nameText(pin.pinnedBy) })),
+      conversations.allows('curate', channelId) ? button(t('Unpin'), unpin, 'text-button') : null));
     return row;
   };
 
@@ -37,10 +38,10 @@ export function pinsTab(details, { channelId }) {
     try {
       const pins = await whenConnected(status, () => attention.listPins());
       const mayPin = conversations.allows('curate', channelId);
-      setText(status, pins.length > 0 ? '' : `Nothing is pinned here.${mayPin ? ' Choose “Pin” on a message to keep it at hand for everybody.' : ''}`);
+      setText(status, pins.length > 0 ? '' : mayPin ? t('Nothing is pinned here. Choose “Pin” on a message to keep it at hand for everybody.') : t('Nothing is pinned here.'));
       loaded.value = pins;
     } catch (error) {
-      setText(status, `The pins could not be loaded. ${describe(error)}`);
+      setText(status, `${t('The pins could not be loaded.')} ${describe(error)}`);
     }
   }
 

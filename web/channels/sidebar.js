@@ -12,6 +12,7 @@ import { SidebarSection, makeSectionElement } from './sidebar_section.js';
 import { computed, derive, flush, follow, signal, untracked, watch } from '../store/effects.js';
 import { place as open, tab } from '../store/state.js';
 import { actions } from '../store/actions.js';
+import { isRightToLeft, t } from '../languages/translate.js';
 
 /** @typedef {import('./sidebar_section.js').Listed} Listed */
 /** @typedef {{section: SidebarSection, index: number}} Place of a row */
@@ -19,7 +20,7 @@ import { actions } from '../store/actions.js';
 const withMenus = onDemand(() => import('./sidebar_menus.js'), { sheet: new URL('../lib/dialogs.css', import.meta.url) });
 
 /** @type {Record<string, string>} */
-const NAMES = { unread: 'Catch up', starred: 'Starred', channels: 'Channels', directs: 'Direct messages' };
+const NAMES = { unread: t('Catch up'), starred: t('Starred|conversations'), channels: t('Channels'), directs: t('Direct messages') };
 const PLAIN = 2; // the rank of an unread channel without a mention
 const ROWS_ASSUMED = 10; // until the list has been on the screen
 const MARGIN = 1; // in rows, beside one that is scrolled to: a hint may yet shorten the list
@@ -123,7 +124,7 @@ export class Sidebar {
     try {
       await this.arranger.change(...changes);
     } catch (/** @type {any} */ error) {
-      this.tell(`Your sidebar was not changed: ${explain(error)}.`);
+      this.tell(t('Your sidebar was not changed: {reason}.', { reason: explain(error) }));
     }
   }
 
@@ -266,7 +267,7 @@ export class Sidebar {
       this.#hinted[side] = place;
       hint.toggleAttribute('hidden', !place);
       hint.classList.toggle('is-urgent', place?.isUrgent === true);
-      setText(hint.querySelector('b'), place?.isUrgent ? 'New for you' : 'More unread');
+      setText(hint.querySelector('b'), place?.isUrgent ? t('New for you') : t('More unread'));
     }
   }
 
@@ -307,7 +308,7 @@ export class Sidebar {
       const shown = this.#shown;
       this.focusOn(shown[shown.findIndex(({ channelId }) => channelId === row?.dataset.channelId) + step]?.channelId);
     } else if (row && (key === 'ArrowRight' || key === 'ArrowLeft')) {
-      row.querySelector(key === 'ArrowRight' ? 'button' : 'a')?.focus();
+      row.querySelector(key === (isRightToLeft ? 'ArrowLeft' : 'ArrowRight') ? 'button' : 'a')?.focus();
     } else {
       return;
     }

@@ -4,6 +4,7 @@ import { openDialog } from '../lib/dialog.js';
 import { icon, make } from '../lib/dom.js';
 import { button, field, form, input } from '../lib/forms.js';
 import { makeMenu, showMenu } from '../lib/menu.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('./sidebar.js').Sidebar} Sidebar */
 
@@ -38,13 +39,13 @@ function openMenu(opener, title, items) {
  * @param {(name: string) => void} onName
  */
 function askName({ title, submit, name = '' }, onName) {
-  const attributes = { dir: 'auto', required: '', pattern: String.raw`.*\S.*`, maxlength: String(NAME_MAX), placeholder: 'Projects', autocomplete: 'off' };
+  const attributes = { dir: 'auto', required: '', pattern: String.raw`.*\S.*`, maxlength: String(NAME_MAX), placeholder: t('Projects'), autocomplete: 'off' };
   const text = input('section-name', attributes, { bytesMax: 4 * NAME_MAX });
   const action = async () => {
     dialog.close();
     onName(text.value.trim());
   };
-  const dialog = openDialog('section-dialog', title, form({ id: 'section-form', submit, action }, field('Name', text, 'only you see your sections')));
+  const dialog = openDialog('section-dialog', title, form({ id: 'section-form', submit, action }, field(t('Name'), text, t('only you see your sections'))));
   text.value = name;
   text.focus();
   text.select();
@@ -64,14 +65,14 @@ export function openConversationMenu(sidebar, opener, { channelId, name, isDirec
     sidebar.change(...changes);
     sidebar.focusOn(channelId);
   };
-  const targets = [...sections, { id: '', name: isDirect ? 'Direct messages' : 'Channels' }].filter(({ id }) => id !== home);
+  const targets = [...sections, { id: '', name: isDirect ? t('Direct messages') : t('Channels') }].filter(({ id }) => id !== home);
   const menu = openMenu(opener, name || channelId, [
-    item('star', isStarred ? 'Remove the star' : 'Star', () => {
+    item('star', isStarred ? t('Remove the star') : t('Star|verb'), () => {
       sidebar.setStarred(channelId, !isStarred);
       sidebar.focusOn(channelId);
     }),
-    ...targets.map((target) => item('folder', `Move to ${target.name}`, () => change(['move', channelId, target.id]))),
-    item('plus', 'Move to a new section…', () => askName({ title: 'New section', submit: 'Create' }, (chosen) => {
+    ...targets.map((target) => item('folder', t('Move to {section}', { section: target.name }), () => change(['move', channelId, target.id]))),
+    item('plus', t('Move to a new section…'), () => askName({ title: t('New section'), submit: t('Create') }, (chosen) => {
       const id = crypto.getRandomValues(new Uint32Array(1))[0].toString(16);
       change(['addSection', { id, name: chosen, channelIds: [] }], ['move', channelId, id]);
     })),
@@ -93,13 +94,13 @@ export function openSectionMenu(sidebar, opener, id) {
     sidebar.focusOnSection(id);
   };
   openMenu(opener, section.name, [
-    item('edit', 'Rename…', () => askName({ title: 'Rename the section', submit: 'Rename', name: section.name }, (name) => {
+    item('edit', t('Rename…'), () => askName({ title: t('Rename the section'), submit: t('Rename'), name: section.name }, (name) => {
       sidebar.change(['renameSection', id, name]);
       sidebar.focusOnSection(id);
     })),
-    item('delete', 'Delete the section', () => {
+    item('delete', t('Delete the section'), () => {
       sidebar.change(['deleteSection', id]);
-      sidebar.tell(`The section “${section.name}” is deleted. You still have its conversations.`, undo);
+      sidebar.tell(t('The section “{section}” is deleted. You still have its conversations.', { section: section.name }), undo);
       document.getElementById('sidebar-undo')?.focus();
     }),
   ]);

@@ -1,11 +1,11 @@
 // One section of the sidebar: its heading, which may fold it, and its rows of conversations.
 import { showTitle, signOf } from '../people/channel_names.js';
 import { icon, make, part, setText } from '../lib/dom.js';
-import { plural } from '../lib/format.js';
 import { memory } from '../lib/memory.js';
 import { VirtualList } from '../lib/virtual_list.js';
 import { watch } from '../store/effects.js';
 import { place, slices } from '../store/state.js';
+import { numberText, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../people/channel_names.js').Named & {channelId: string}} Listed */
 /** @typedef {{canArrange: boolean}} State of the sidebar */
@@ -13,7 +13,7 @@ import { place, slices } from '../store/state.js';
 const UNREAD_MAX = 99; // larger numbers are shown as 99+
 
 /** @param {number} count */
-const capped = (count) => (count > UNREAD_MAX ? `${UNREAD_MAX}+` : String(count));
+const capped = (count) => (count > UNREAD_MAX ? `${numberText(UNREAD_MAX)}+` : numberText(count));
 
 /** @param {string} label */
 const menuButton = (label) =>
@@ -37,11 +37,11 @@ function makeRow(channel, state) {
  * @param {Element} mark
  * @param {number} count
  * @param {string} text
- * @param {string} noun
+ * @param {() => string} label
  */
-function showCount(mark, count, text, noun) {
+function showCount(mark, count, text, label) {
   setText(mark, count === 0 ? '' : text);
-  if (count > 0) mark.setAttribute('aria-label', plural(count, noun));
+  if (count > 0) mark.setAttribute('aria-label', label());
   else mark.removeAttribute('aria-label');
 }
 
@@ -63,10 +63,10 @@ function fillRow(row, { channel, unread, mentions, isCurrent, isMuted, hasDraft,
   const [link, more] = row.children;
   const [, label, draft, mentionMark, mark] = link.children;
   showTitle(/** @type {HTMLElement} */ (label), channel, name || channelId, memory.subject);
-  showCount(mark, unread, capped(unread), 'unread message');
-  showCount(mentionMark, isDirect ? 0 : mentions, `@${capped(mentions)}`, 'mention');
+  showCount(mark, unread, capped(unread), () => tn('{count} unread message', '{count} unread messages', unread));
+  showCount(mentionMark, isDirect ? 0 : mentions, `@${capped(mentions)}`, () => tn('{count} mention', '{count} mentions', mentions));
   draft.toggleAttribute('hidden', !hasDraft);
-  if (hasDraft && !draft.firstChild) draft.append(icon('edit', 'Draft')); // icons make rows slow to scroll in
+  if (hasDraft && !draft.firstChild) draft.append(icon('edit', t('Draft|noun'))); // icons make rows slow to scroll in
   link.setAttribute('title', isPrivate ? name : name && channelId);
   link.classList.toggle('is-direct', isDirect);
   link.classList.toggle('has-unread', unread > 0);
@@ -74,7 +74,7 @@ function fillRow(row, { channel, unread, mentions, isCurrent, isMuted, hasDraft,
   if (isCurrent) link.setAttribute('aria-current', 'page');
   else link.removeAttribute('aria-current');
   // Tab stops at one of these buttons. The arrow key leads to the others.
-  if (canArrange) (more ?? row.appendChild(menuButton('Star or move'))).setAttribute('tabindex', isCurrent ? '0' : '-1');
+  if (canArrange) (more ?? row.appendChild(menuButton(t('Star or move')))).setAttribute('tabindex', isCurrent ? '0' : '-1');
   else more?.remove();
 }
 
@@ -84,7 +84,7 @@ function fillRow(row, { channel, unread, mentions, isCurrent, isMuted, hasDraft,
  * @returns {HTMLElement}
  */
 export const makeSectionElement = (isOwn) => make('div', { class: 'section' },
-  make('div', { class: 'channels-head' }, make('h2'), isOwn ? menuButton('Rename or delete this section') : null), make('ul'));
+  make('div', { class: 'channels-head' }, make('h2'), isOwn ? menuButton(t('Rename or delete this section')) : null), make('ul'));
 
 export class SidebarSection {
   element;

@@ -11,7 +11,7 @@ import { ranked } from './switcher_rank.js';
 import { WAITING, whenConnected } from '../lib/connection.js';
 import { tab } from '../store/state.js';
 import { knownAccounts } from '../people/candidates.js';
-import { plural } from '../lib/format.js';
+import { numberText, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('./switcher_rank.js').Candidate & {key: string, content: () => (Node | null)[], choose: () => void}} Choice */
 /**
@@ -32,7 +32,7 @@ import { plural } from '../lib/format.js';
 
 const ROWS_MAX = 30;
 const NAME_MAX = 128; // characters, beyond which only messages are searched
-const MESSAGE_HINT = 'Type the words to look for. You can add from:ann, in:general or has:file.';
+const MESSAGE_HINT = t('Type the words to look for. You can add from:ann, in:general or has:file.');
 const PEOPLE_MAX = 20; // asked of the cluster
 const TYPING_PAUSE_MS = 120;
 
@@ -40,7 +40,8 @@ const TYPING_PAUSE_MS = 120;
 const hint = (text) => make('span', { class: 'switcher-hint' }, text);
 
 /** @type {(unread: number, mentions: number) => string} */
-const badgeText = (unread, mentions) => (mentions > 0 ? plural(mentions, 'mention') : `${unread > 99 ? '99+' : unread} new`);
+const badgeText = (unread, mentions) => (mentions > 0 ? tn('{count} mention', '{count} mentions', mentions)
+  : tn('{count} new|messages', '{count} new|messages', Math.min(unread, 99), unread > 99 ? { count: `${numberText(99)}+` } : {}));
 
 /**
  * @param {any} channel
@@ -55,7 +56,7 @@ function channelChoice(channel, { channels, timeline, person, goTo }) {
     names: [name || channelId, ...(isPrivate ? memberIds : [channelId])],
     weight: channelId === timeline.channelId ? -1 : Math.sign(unread) + Math.sign(mentions),
     content: () => [signOf(channel, person.name),
-      showTitle(make('span', { class: 'row-name', dir: 'auto' }), channel, name || channelId, person.name), hint(isArchived ? 'Archived' : plainText(topic)),
+      showTitle(make('span', { class: 'row-name', dir: 'auto' }), channel, name || channelId, person.name), hint(isArchived ? t('Archived|channel') : plainText(topic)),
       unread > 0 ? make('span', { class: mentions > 0 ? 'count is-urgent' : 'count' }, badgeText(unread, channel.isDirect ? 0 : mentions)) : null],
     choose: () => goTo(channelId),
   };
@@ -73,7 +74,7 @@ function personChoice(userId, { login, channels, conversations, people }) {
     key: `@${userId}`,
     names: [directory.account(userId)?.displayName || nameText(userId), userId],
     weight: -2,
-    content: () => [avatar(userId), nameElement(userId), hint(mayStart ? 'Direct message' : 'Person')],
+    content: () => [avatar(userId), nameElement(userId), hint(mayStart ? t('Direct message') : t('Person'))],
     choose: () => (mayStart ? conversations.startDirect([userId]) : people.open(userId)),
   };
 }
@@ -88,7 +89,7 @@ const searchChoice = (words, { search }) => ({
   names: [],
   weight: 0,
   content: () => [make('span', { class: 'channel-sign' }, icon('search')),
-    make('span', { class: 'row-name' }, words ? `Search messages for “${words}”` : `Back to the results for “${search.words}”`)],
+    make('span', { class: 'row-name' }, words ? t('Search messages for “{words}”', { words }) : t('Back to the results for “{words}”', { words: search.words }))],
   choose: () => search.open(words),
 });
 
@@ -97,7 +98,7 @@ const shortcutChoice = ({ botId, name, choose }, index) => ({
   key: `/${index}`,
   names: [name],
   weight: -3,
-  content: () => [make('span', { class: 'channel-sign' }, icon('shortcut')), make('span', { class: 'row-name', dir: 'auto' }, name), hint(`Shortcut of ${nameText(botId)}`)],
+  content: () => [make('span', { class: 'channel-sign' }, icon('shortcut')), make('span', { class: 'row-name', dir: 'auto' }, name), hint(t('Shortcut of {name}', { name: nameText(botId) }))],
   choose,
 });
 
@@ -105,14 +106,14 @@ class Switcher {
   #parts;
   #field = make('input', {
     id: 'switcher-text', role: 'combobox', dir: 'auto', autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false',
-    placeholder: 'Channels, people and messages', 'aria-label': 'Find channels, people and messages',
+    placeholder: t('Channels, people and messages'), 'aria-label': t('Find channels, people and messages'),
     'aria-controls': 'switcher-list', 'aria-expanded': 'true', 'aria-autocomplete': 'list', enterkeyhint: 'go',
   });
 
-  #list = make('ul', { id: 'switcher-list', role: 'listbox', 'aria-label': 'Matches' });
+  #list = make('ul', { id: 'switcher-list', role: 'listbox', 'aria-label': t('Matches|noun') });
   #status = make('p', { class: 'switcher-status', role: 'status' });
-  #close = make('button', { type: 'button', class: 'icon-button', 'aria-label': 'Close' }, icon('close'));
-  dialog = make('dialog', { id: 'switcher-dialog', class: 'switcher', 'aria-label': 'Search' },
+  #close = make('button', { type: 'button', class: 'icon-button', 'aria-label': t('Close') }, icon('close'));
+  dialog = make('dialog', { id: 'switcher-dialog', class: 'switcher', 'aria-label': t('Search|noun') },
     make('div', { class: 'switcher-head' }, icon('search'), this.#field, this.#close), this.#list, this.#status);
 
   #channelSearch;
@@ -210,7 +211,7 @@ class Switcher {
     }));
     this.#list.hidden = this.#choices.length === 0;
     this.#field.setAttribute('aria-expanded', String(!this.#list.hidden));
-    const none = this.#isForMessages ? MESSAGE_HINT : !tab.isConnected ? WAITING : this.#isAsking ? 'Searching…' : 'No channel or person of that name.';
+    const none = this.#isForMessages ? MESSAGE_HINT : !tab.isConnected ? WAITING : this.#isAsking ? t('Searching…') : t('No channel or person of that name.');
     setText(this.#status, this.#channelSearch.note || (matches.length > 0 ? '' : none));
     this.#highlight();
     if (this.#isEnterDue) this.#enter();

@@ -6,8 +6,16 @@ import { isGuest } from '../guests/guests.js';
 import { tabNotes } from '../accounts/session.js';
 import { afterChange, follow, signal, watch } from '../store/effects.js';
 import { place, session, tab } from '../store/state.js';
+import { t, tParts } from '../languages/translate.js';
 
 const ACCOUNTS_ASKED = 20; // the first accounts may be bots
+
+/** @type {Record<string, (code: Node) => (string | Node)[]>} */
+const INVITATIONS = {
+  link: () => tParts('Create an invite link and send it to your team. Everybody chooses their own username and password.'),
+  address: (address) => tParts('No login is needed. Whoever can reach this address can join: {address}', { address }),
+  token: (command) => tParts('Send everybody this page’s address and a token of their own, made with {command}', { command }),
+};
 
 export class Welcome {
   #client;
@@ -32,9 +40,9 @@ export class Welcome {
       this.#show();
     });
     follow(() => { if (!tab.isLocked) this.#show(); });
-    watch(() => (channels.isLoaded ? this.#howToInvite() : []), (how) => {
-      part('welcome-invite').hidden = how.length === 0;
-      part('welcome-invite-text').replaceChildren(...how.map((text, i) => (i === 1 ? make('code', {}, text) : text)));
+    watch(() => (channels.isLoaded ? this.#howToInvite() : []), ([how, copied]) => {
+      part('welcome-invite').hidden = !how;
+      part('welcome-invite-text').replaceChildren(...INVITATIONS[how]?.(make('code', { dir: 'ltr' }, copied)) ?? []);
     });
   }
 
@@ -60,8 +68,8 @@ export class Welcome {
     part('welcome-import').hidden = !isEmpty || !this.#isAlone.value || !this.#mayInvite;
     part('welcome-create').hidden = !isLoaded || !mayCreate;
     part('welcome-button').hidden = !isLoaded || !mayCreate;
-    setText(part('welcome-title'), !isLoaded ? 'Connecting…' : !isEmpty ? 'Choose a channel' : mayCreate || mayBrowse ? `Welcome to ${organization.name}` : 'No channel yet');
-    setText(part('welcome-text'), isEmpty && mayBrowse ? 'You have not joined a channel yet.' : this.#lead(isEmpty, mayCreate));
+    setText(part('welcome-title'), !isLoaded ? t('Connecting…') : !isEmpty ? t('Choose a channel') : mayCreate || mayBrowse ? t('Welcome to {organization}', { organization: organization.name }) : t('No channel yet'));
+    setText(part('welcome-text'), isEmpty && mayBrowse ? t('You have not joined a channel yet.') : this.#lead(isEmpty, mayCreate));
   }
 
   /**
@@ -69,20 +77,20 @@ export class Welcome {
    * @param {boolean} mayCreate
    */
   #lead(isEmpty, mayCreate) {
-    if (!this.#channels.isLoaded) return 'Your channels appear in a moment.';
-    if (!isEmpty) return 'Your conversations are in the sidebar.';
-    if (mayCreate) return 'No channel yet. Here is how to get your team talking.';
-    if (isGuest()) return 'You are a guest here. A channel appears as soon as somebody adds you to it.';
-    if (this.#login.roles.length === 0) return 'You have no role yet. An admin has to give you one.';
-    return 'There is no channel that you may read yet, and you may not create one. Ask an admin.';
+    if (!this.#channels.isLoaded) return t('Your channels appear in a moment.');
+    if (!isEmpty) return t('Your conversations are in the sidebar.');
+    if (mayCreate) return t('No channel yet. Here is how to get your team talking.');
+    if (isGuest()) return t('You are a guest here. A channel appears as soon as somebody adds you to it.');
+    if (this.#login.roles.length === 0) return t('You have no role yet. An admin has to give you one.');
+    return t('There is no channel that you may read yet, and you may not create one. Ask an admin.');
   }
 
-  /** @returns {string[]} a sentence, and perhaps something to copy */
+  /** @returns {string[]} a key of INVITATIONS, and perhaps something to copy */
   #howToInvite() {
     const { hello } = session;
-    if (this.#mayInvite) return ['Create an invite link and send it to your team. Everybody chooses their own username and password.'];
-    if (!hello?.wantsToken) return ['No login is needed. Whoever can reach this address can join: ', String(hello?.publicUrl || new URL('.', window.location.href))];
+    if (this.#mayInvite) return ['link'];
+    if (!hello?.wantsToken) return ['address', String(hello?.publicUrl || new URL('.', window.location.href))];
     if (hello.hasAccounts || hello.tokenUrl || !this.#login.allowsOnCluster('operate')) return [];
-    return ['Send everybody this page’s address and a token of their own, made with ', 'raftogramctl token new'];
+    return ['token', 'raftogramctl token new']; // not translated: a command
   }
 }

@@ -20,6 +20,7 @@ import { isInFence } from '../writing/lines.js';
 import { outgoing } from '../writing/marks.js';
 import { assistWriting } from '../writing/writing.js';
 import { RecipientPicker } from './recipient_picker.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('../app.js').Parts} Parts */
 /** @typedef {{channelId: string, view: import('../messages/transcript.js').View, isCurrent: () => boolean}} Subject */
@@ -35,7 +36,7 @@ let unsent = { link: '', comment: '' }; // of the dialog that was closed last
 function linkTo({ channelId, view: { message } }) {
   const { text = '' } = message;
   const hash = (linksIn(text).length > 0 && BARE_FORWARD.exec(text)?.[1]) || placeOf(channelId, message);
-  return `[Forwarded message](${(publicRoot() + forwardQuery() + hash).replaceAll('(', '%28').replaceAll(')', '%29')})`;
+  return `[Forwarded message](${(publicRoot() + forwardQuery() + hash).replaceAll('(', '%28').replaceAll(')', '%29')})`; // not translated: BARE_FORWARD parses it
 }
 
 /**
@@ -56,7 +57,7 @@ function textOf(comment, link) {
  */
 function tellSent({ goTo, timeline }, channelId) {
   if (channelId === timeline.channelId) return;
-  const note = alertWith(tab.isConnected ? 'Your forward is on its way.' : 'Your forward is sent once you are connected.', 'Show', () => {
+  const note = alertWith(tab.isConnected ? t('Your forward is on its way.') : t('Your forward is sent once you are connected.'), t('Show'), () => {
     note.remove();
     goTo(channelId);
   });
@@ -93,22 +94,22 @@ export function openForward(parts, subject, send, typed) {
   const action = async () => {
     const [{ channel }, seen, written] = [picker, warnings.text, comment.value];
     const text = textOf(withEmoji(written), link);
-    if (!channel) throw new Error('choose where to forward the message');
-    if (new Blob([text]).size > Number(client.hello?.maxPayloadBytes ?? Infinity)) throw new Error('the comment is too long');
+    if (!channel) throw new Error(t('choose where to forward the message'));
+    if (new Blob([text]).size > Number(client.hello?.maxPayloadBytes ?? Infinity)) throw new Error(t('the comment is too long'));
     await warnings.finish();
-    if (![seen, ''].includes(warnings.text)) return 'Nothing was sent yet. Read the warning, then choose Forward again.';
+    if (![seen, ''].includes(warnings.text)) return t('Nothing was sent yet. Read the warning, then choose Forward again.');
     if (attention.asksAboutEveryone(channel) && !await isEveryoneAgreed(text, channel.joinedCount ?? 0, '')) return '';
     if (!dialog.open || comment.value !== written || picker.channel?.channelId !== channel.channelId) return '';
-    if (!send({ channelId: channel.channelId, text })) throw new Error('too many other messages are waiting');
+    if (!send({ channelId: channel.channelId, text })) throw new Error(t('too many other messages are waiting'));
     comment.value = '';
     dialog.close();
     return tellSent(parts, channel.channelId);
   };
-  const fields = form({ id: 'forward-form', submit: 'Forward', action }, quote, picker.element, field('Comment', comment, 'optional'), host, audience, ...warnings.elements);
-  const dialog = openDialog('forward-dialog', 'Forward the message', fields);
+  const fields = form({ id: 'forward-form', submit: t('Forward|verb'), action }, quote, picker.element, field(t('Comment|noun'), comment, t('optional')), host, audience, ...warnings.elements);
+  const dialog = openDialog('forward-dialog', t('Forward the message'), fields);
   const withdraw = () => {
     if (subject.isCurrent() || !quote.firstElementChild) return;
-    setText(quote, 'This message is no longer shown.');
+    setText(quote, t('This message is no longer shown.'));
     warnings.refresh();
   };
   const views = scope(() => ({ connection: afterChange(() => tab.isConnected, () => warnings.refresh()) }));

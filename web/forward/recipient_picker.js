@@ -13,6 +13,7 @@ import { avatar, nameElement } from '../people/names.js';
 import { directIdOf } from '../people/new_directs.js';
 import { permits } from '../policy/permissions.js';
 import { tab } from '../store/state.js';
+import { t, tParts, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 /** @typedef {Channel | string} Recipient a conversation, or a person's id */
@@ -32,7 +33,7 @@ export class RecipientPicker {
   #onChange;
   /** @type {Recipient[]} */
   #chosen = [];
-  #chips = make('ul', { class: 'chips', 'aria-label': 'Recipients', hidden: '' });
+  #chips = make('ul', { class: 'chips', 'aria-label': t('Recipients'), hidden: '' });
   #list;
   /** @type {HTMLInputElement} */
   #box;
@@ -54,9 +55,9 @@ export class RecipientPicker {
         choice.append(...contentOf(recipient));
         return make('li', {}, choice);
       },
-      noun: 'result',
-      emptyText: () => 'Nothing matches that you can write to.',
-      search: { label: 'Forward to', placeholder: this.#placeholder },
+      countText: (count) => tn('{count} result', '{count} results', count),
+      emptyText: () => t('Nothing matches that you can write to.'),
+      search: { label: t('Forward to'), placeholder: this.#placeholder },
     });
     this.element = make('div', { class: 'people-picker recipient-picker' }, this.#chips, this.#list.element);
     this.#box = /** @type {HTMLInputElement} */ (this.element.querySelector('input'));
@@ -83,7 +84,7 @@ export class RecipientPicker {
 
   get #hasPeople() { return this.#parts.attention.isOn && this.#parts.login.allowsOnConversations('create'); }
 
-  get #placeholder() { return this.#chosen.length > 0 ? 'Add another person' : this.#hasPeople ? 'Search channels and people' : 'Search channels'; }
+  get #placeholder() { return this.#chosen.length > 0 ? t('Add another person') : this.#hasPeople ? t('Search channels and people') : t('Search channels'); }
 
   /** @param {string} text */
   async #search(text) {
@@ -123,7 +124,9 @@ export class RecipientPicker {
     this.#chips.hidden = !first;
     this.#chips.replaceChildren(...chosen.map((recipient) => {
       const chip = button('', () => this.#set(chosen.filter((other) => other !== recipient)), 'chip');
-      chip.append(make('span', { class: 'visually-hidden' }, 'Remove '), ...contentOf(recipient), icon('close'));
+      const name = new DocumentFragment();
+      name.append(...contentOf(recipient));
+      chip.append(...tParts('Remove {name}', { name }).map((piece) => (piece === name ? piece : make('span', { class: 'visually-hidden' }, piece))), icon('close'));
       return make('li', {}, chip);
     }));
     this.element.classList.toggle('is-done', Boolean(first));

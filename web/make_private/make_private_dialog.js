@@ -2,12 +2,12 @@
 import { openDialog } from '../lib/dialog.js';
 import { make, setText } from '../lib/dom.js';
 import { throwForManager } from '../lib/errors.js';
-import { plural } from '../lib/format.js';
 import { CALL_OPTIONS, form } from '../lib/forms.js';
 import { labelOf, titleOf } from '../people/channel_names.js';
 import { directory } from '../people/directory.js';
 import { PeoplePicker } from '../people/people_picker.js';
 import { held } from '../lib/held_calls.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 /** @typedef {import('../raftogram.js').Client} Client */
@@ -15,9 +15,9 @@ import { held } from '../lib/held_calls.js';
 const MEMBERS_MAX = 1000; // beside the caller
 
 const CONSEQUENCES = [
-  'You become its owner. The people below can read the whole history, even those who cannot read it now. Everybody else loses it.',
-  'Incoming webhooks that members made become yours. All other webhooks end.',
-  'Links keep working for members. Programs need its new id.',
+  t('You become its owner. The people below can read the whole history, even those who cannot read it now. Everybody else loses it.'),
+  t('Incoming webhooks that members made become yours. All other webhooks end.'),
+  t('Links keep working for members. Programs need its new id.'),
 ];
 
 /**
@@ -41,9 +41,10 @@ export async function openMakePrivate({ client, channel, onDone }) {
   const { channelId } = channel;
   const me = directory.ownUserId;
   const joined = await joinedIn(client, channelId);
-  const picker = new PeoplePicker({ max: MEMBERS_MAX, chosen: joined ?? [], present: new Map([[me, 'You']]) });
+  const picker = new PeoplePicker({ max: MEMBERS_MAX, chosen: joined ?? [], present: new Map([[me, t('You')]]) });
   const count = make('h3', { 'aria-live': 'polite' });
-  const showCount = () => setText(count, picker.userIds.length === 0 ? 'Only you will be in it' : `You and ${plural(picker.userIds.length, 'other')} will be in it`);
+  const showCount = () => setText(count, picker.userIds.length === 0 ? t('Only you will be in it')
+    : tn('You and {count} other will be in it', 'You and {count} others will be in it', picker.userIds.length));
   new MutationObserver(showCount).observe(picker.element, { childList: true, subtree: true });
 
   async function action() {
@@ -54,14 +55,15 @@ export async function openMakePrivate({ client, channel, onDone }) {
     onDone?.(response.channel);
   }
 
-  const warning = make('div', { class: 'part-news', id: 'make-private-warning' }, make('b', {}, 'This cannot be undone.'),
+  const warning = make('div', { class: 'part-news', id: 'make-private-warning' }, make('b', {}, t('This cannot be undone.')),
     make('ul', { class: 'bullets' }, ...CONSEQUENCES.map((text) => make('li', {}, text))));
-  const tooMany = joined ? null : make('p', { class: 'part-note' }, `More than ${MEMBERS_MAX.toLocaleString()} people have joined. Choose up to that many now, and add the others afterwards.`);
-  const element = form({ id: 'make-private-form', submit: 'Make private', look: 'danger', action }, count, tooMany, picker.element);
+  const tooMany = joined ? null : make('p', { class: 'part-note' },
+    tn('More than {count} person has joined. Choose up to that many now, and add the others afterwards.', 'More than {count} people have joined. Choose up to that many now, and add the others afterwards.', MEMBERS_MAX));
+  const element = form({ id: 'make-private-form', submit: t('Make private'), look: 'danger', action }, count, tooMany, picker.element);
   // Enter in the search box must not do what cannot be undone.
   element.addEventListener('keydown', (event) => { if (event.key === 'Enter' && event.target instanceof HTMLInputElement) event.preventDefault(); });
   document.getElementById('make-private-dialog')?.remove(); // of a second click
-  const dialog = openDialog('make-private-dialog', `Make ${labelOf({ name: titleOf(channel, '') || channelId, isPrivate: false })} private?`, warning, element);
+  const dialog = openDialog('make-private-dialog', t('Make {channel} private?', { channel: labelOf({ name: titleOf(channel, '') || channelId, isPrivate: false }) }), warning, element);
   dialog.setAttribute('aria-describedby', warning.id);
   showCount();
 }

@@ -5,17 +5,25 @@ import { throwForManager } from '../lib/errors.js';
 import { CALL_OPTIONS, form } from '../lib/forms.js';
 import { labelOf, titleOf } from '../people/channel_names.js';
 import { PeoplePicker } from '../people/people_picker.js';
-import { ACTIONS, RULES, restrictedRules } from './rules.js';
+import { RULES, restrictedRules } from './rules.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 
 const POSTERS_MAX = 100;
 
+const LABELS = {
+  posting: t('post|after “Everybody can”'),
+  replying: t('reply in threads|after “Everybody can”'),
+  mentioningEveryone: t('notify everybody with @channel or @here|after “Everybody can”'),
+  curating: t('change the topic and pins|after “Everybody can”'),
+};
+
 /** @type {{title: string, note: string, restricted?: import('./rules.js').Rule[]}[]} */
 const PRESETS = [
-  { title: 'Open', note: 'Everybody can post.', restricted: [] },
-  { title: 'Announcements', note: 'Managers post. Everybody can reply in threads and react.', restricted: ['posting', 'mentioningEveryone', 'curating'] },
-  { title: 'Custom', note: 'Choose what everybody can do.' },
+  { title: t('Open|kind of channel'), note: t('Everybody can post.'), restricted: [] },
+  { title: t('Announcements'), note: t('Managers post. Everybody can reply in threads and react.'), restricted: ['posting', 'mentioningEveryone', 'curating'] },
+  { title: t('Custom|kind of channel'), note: t('Choose what everybody can do.') },
 ];
 
 /**
@@ -29,14 +37,15 @@ export function openPolicy({ client, channel, onDone }) {
   const radios = PRESETS.map((_, i) => make('input', { type: 'radio', name: 'preset', checked: i === first ? '' : null }));
   /** @type {HTMLInputElement[]} */
   const boxes = RULES.map((rule) => make('input', { type: 'checkbox', checked: before.includes(rule) ? null : '' }));
-  const presets = make('fieldset', { class: 'choices' }, make('legend', { class: 'visually-hidden' }, 'Kind of channel'),
+  const presets = make('fieldset', { class: 'choices' }, make('legend', { class: 'visually-hidden' }, t('Kind of channel')),
     ...PRESETS.map(({ title, note }, i) => make('label', {}, radios[i], make('span', { class: 'row-text' }, make('b', {}, title), ' ', make('small', {}, note)))));
-  const custom = make('fieldset', { class: 'choices' }, make('legend', {}, 'Everybody can'),
-    ...RULES.map((rule, i) => make('label', { class: 'check' }, boxes[i], ACTIONS[rule] + (rule === 'mentioningEveryone' ? ' with @channel or @here' : ''))));
+  const custom = make('fieldset', { class: 'choices' }, make('legend', {}, t('Everybody can|above a list of actions')),
+    ...RULES.map((rule, i) => make('label', { class: 'check' }, boxes[i], LABELS[rule])));
   const picker = new PeoplePicker({ max: POSTERS_MAX, chosen: policy?.posterIds });
-  const managers = isPrivate ? 'its owner and admins' : 'admins, and its creator unless it is a default channel';
-  const posters = make('div', {}, make('p', { class: 'part-note' }, `The channel’s managers (${managers}) and its webhooks are never restricted.`),
-    make('details', { class: 'disclosure', open: policy?.posterIds.length ? '' : null }, make('summary', {}, 'Exempt other people'), picker.element));
+  const managers = isPrivate ? t('The channel’s managers (its owner and admins) and its webhooks are never restricted.')
+    : t('The channel’s managers (admins, and its creator unless it is a default channel) and its webhooks are never restricted.');
+  const posters = make('div', {}, make('p', { class: 'part-note' }, managers),
+    make('details', { class: 'disclosure', open: policy?.posterIds.length ? '' : null }, make('summary', {}, t('Exempt other people')), picker.element));
 
   function show() {
     const { restricted } = PRESETS[radios.findIndex(({ checked }) => checked)];
@@ -53,8 +62,8 @@ export function openPolicy({ client, channel, onDone }) {
     onDone?.(response.channel);
   }
 
-  const dialog = openDialog('policy-dialog', `Who can post in ${labelOf({ name: titleOf(channel, '') || channelId, isPrivate })}`,
-    form({ id: 'policy-form', submit: 'Save', action }, presets, custom, posters));
+  const dialog = openDialog('policy-dialog', t('Who can post in {channel}', { channel: labelOf({ name: titleOf(channel, '') || channelId, isPrivate }) }),
+    form({ id: 'policy-form', submit: t('Save'), action }, presets, custom, posters));
   dialog.addEventListener('change', show);
   show();
   radios[first].focus();

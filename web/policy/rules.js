@@ -1,15 +1,16 @@
 // The words for a channel's policy.
 import { permits } from './permissions.js';
+import { language, t } from '../languages/translate.js';
 
 /** @typedef {'posting' | 'replying' | 'mentioningEveryone' | 'curating'} Rule */
 /** @typedef {Pick<import('../raftogram.js').Channel, 'policy' | 'permissions' | 'isArchived'>} Ruled */
 
 /** @type {Record<Rule, string>} what each rule is about, after "can" */
-export const ACTIONS = {
-  posting: 'post',
-  replying: 'reply in threads',
-  mentioningEveryone: 'notify everybody',
-  curating: 'change the topic and pins',
+const ACTIONS = {
+  posting: t('post|after “Only managers can”'),
+  replying: t('reply in threads|after “Only managers can”'),
+  mentioningEveryone: t('notify everybody|after “Only managers can”'),
+  curating: t('change the topic and pins|after “Only managers can”'),
 };
 
 const PERMISSIONS = /** @type {const} */ ({ posting: 'post', replying: 'reply', mentioningEveryone: 'mention_everyone', curating: 'curate' });
@@ -25,8 +26,9 @@ export const restrictedRules = (channel) => RULES.filter((rule) => channel?.poli
  * @param {Rule[]} [rules]
  */
 export function policyText(channel, rules = restrictedRules(channel)) {
-  const who = channel.policy?.posterIds.length ? 'this channel’s managers and chosen people' : 'this channel’s managers';
-  return rules.length === 0 ? '' : `Only ${who} can ${new Intl.ListFormat('en').format(rules.map((rule) => ACTIONS[rule]))}.`;
+  if (rules.length === 0) return '';
+  const actions = new Intl.ListFormat(language).format(rules.map((rule) => ACTIONS[rule]));
+  return channel.policy?.posterIds.length ? t('Only this channel’s managers and chosen people can {actions}.', { actions }) : t('Only this channel’s managers can {actions}.', { actions });
 }
 
 /**

@@ -2,6 +2,7 @@
 import { confirmed } from '../lib/confirm.js';
 import { isTooOld, throwForManager } from '../lib/errors.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {{channelId: string, label: string}} Labelled `label` is the name as it stands in a sentence */
@@ -25,8 +26,8 @@ const remove = (client, method, request) => client.call(method, request, CALL_OP
  * @returns {Promise<'deleted' | 'missing' | ''>} empty if the user declines
  */
 export async function deleteForGood(client, { channelId, label }, { why = '', onlyFromTrash } = {}) {
-  const text = `${why} It goes with all its messages, files and webhooks, for everybody. Nothing of it comes back.`.trim();
-  if (!await confirmed({ title: `Delete ${label} permanently?`, text, action: 'Delete permanently' })) return '';
+  const text = `${why} ${t('It goes with all its messages, files and webhooks, for everybody. Nothing of it comes back.')}`.trim();
+  if (!await confirmed({ title: t('Delete {channel} permanently?', { channel: label }), text, action: t('Delete permanently') })) return '';
   return await remove(client, 'DeleteChannel', { channelId, onlyFromTrash }) ? 'deleted' : 'missing';
 }
 
@@ -37,14 +38,14 @@ export async function deleteForGood(client, { channelId, label }, { why = '', on
  * @returns {Promise<'trashed' | 'deleted' | ''>} empty if the user declines
  */
 export async function trashChannel(client, channel) {
-  const text = 'It moves to the trash: it disappears for everybody, and its webhooks pause. You can restore it until its time there runs out.';
-  if (!await confirmed({ title: `Delete ${channel.label}?`, text, action: 'Delete' })) return '';
+  const text = t('It moves to the trash: it disappears for everybody, and its webhooks pause. You can restore it until its time there runs out.');
+  if (!await confirmed({ title: t('Delete {channel}?', { channel: channel.label }), text, action: t('Delete') })) return '';
   try {
     await remove(client, 'TrashChannel', { channelId: channel.channelId });
     return 'trashed';
   } catch (/** @type {any} */ error) {
     if (!isTooOld(error)) throwForManager(error);
-    return await deleteForGood(client, channel, { why: 'There is no trash until all servers are upgraded.' }) ? 'deleted' : '';
+    return await deleteForGood(client, channel, { why: t('There is no trash until all servers are upgraded.') }) ? 'deleted' : '';
   }
 }
 

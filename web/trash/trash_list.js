@@ -6,6 +6,7 @@ import { labelOf, signOf, titleOf } from '../people/channel_names.js';
 import { nameElement } from '../people/names.js';
 import { deleteForGood, restoreChannel } from './trash.js';
 import { whenConnected } from '../lib/connection.js';
+import { locale, t, tParts } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 /**
@@ -16,23 +17,23 @@ import { whenConnected } from '../lib/connection.js';
  */
 
 const PAGE = 100;
-const deadline = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short' });
+const deadline = new Intl.DateTimeFormat(locale, { dateStyle: 'medium', timeStyle: 'short' });
 
 /**
  * @param {Options} options
  * @returns {HTMLElement} loads its own rows
  */
 export function trashList({ client, onRestored, mayDelete }) {
-  const list = make('ul', { class: 'rows token-list', id: 'trash-list', tabindex: '-1', 'aria-label': 'Channels in the trash' });
-  const status = make('p', { class: 'part-note', role: 'status' }, 'Loading…');
+  const list = make('ul', { class: 'rows token-list', id: 'trash-list', tabindex: '-1', 'aria-label': t('Channels in the trash') });
+  const status = make('p', { class: 'part-note', role: 'status' }, t('Loading…'));
   const problem = make('p', { class: 'form-error', role: 'alert', hidden: '' });
-  const more = button('Show more', () => attempt(load));
+  const more = button(t('Show more'), () => attempt(load));
   let afterChannelId = '';
 
   /** @param {() => Promise<unknown>} action */
   async function attempt(action) {
     problem.hidden = true;
-    setText(status, list.childElementCount === 0 ? 'Loading…' : '');
+    setText(status, list.childElementCount === 0 ? t('Loading…') : '');
     try {
       await action();
     } catch (error) {
@@ -52,29 +53,29 @@ export function trashList({ client, onRestored, mayDelete }) {
     const done = (outcome) => {
       list.focus(); // the button goes
       row.remove();
-      setText(status, `${label} was ${outcome}.`);
+      setText(status, outcome);
     };
     /** @type {(text: string, look: string, run: () => Promise<unknown>) => HTMLElement} */
     const action = (text, look, run) => {
       const element = button(text, () => attempt(run), look);
-      element.setAttribute('aria-label', `${text}: ${label}`);
+      element.setAttribute('aria-label', t('{action}: {name}', { action: text, name: label }));
       return element;
     };
     const restore = async () => {
       const restored = await restoreChannel(client, channelId);
-      done('restored');
+      done(t('{channel} was restored.', { channel: label }));
       onRestored?.(restored);
     };
     const erase = async () => {
       // Somebody may have restored the channel since this list was loaded.
       const outcome = await deleteForGood(client, { channelId, label }, { onlyFromTrash: true });
-      if (outcome) done(outcome === 'deleted' ? 'deleted permanently' : 'restored or deleted meanwhile');
+      if (outcome) done(outcome === 'deleted' ? t('{channel} was deleted permanently.', { channel: label }) : t('{channel} was restored or deleted meanwhile.', { channel: label }));
     };
     const row = make('li', {}, signOf(channel, ''),
       make('span', { class: 'row-text' }, make('b', { dir: 'auto' }, name), ' ',
-        trashedBy ? make('small', {}, 'Deleted by ', nameElement(trashedBy)) : null, ' ',
-        make('small', {}, `Kept until ${deadline.format(Number(deleteUnixMs))}`)),
-      mayDelete?.(channel) ? action('Delete now', 'text-button', erase) : null, action('Restore', 'button', restore));
+        trashedBy ? make('small', {}, ...tParts('Deleted by {name}', { name: nameElement(trashedBy) })) : null, ' ',
+        make('small', {}, t('Kept until {date}', { date: deadline.format(Number(deleteUnixMs)) }))),
+      mayDelete?.(channel) ? action(t('Delete now'), 'text-button', erase) : null, action(t('Restore'), 'button', restore));
     return row;
   }
 
@@ -85,7 +86,7 @@ export function trashList({ client, onRestored, mayDelete }) {
     list.append(...channels.map(rowOf));
     afterChannelId = channels.at(-1)?.channel.channelId ?? afterChannelId;
     more.hidden = !hasMore;
-    setText(status, list.childElementCount === 0 && !hasMore ? 'The trash has nothing that you can restore.' : '');
+    setText(status, list.childElementCount === 0 && !hasMore ? t('The trash has nothing that you can restore.') : '');
   }
 
   attempt(load);
@@ -99,7 +100,7 @@ export function openTrash({ onRestored, ...options }) {
     dialog.close();
     onRestored?.(channel);
   };
-  const dialog = openDialog('trash-dialog', 'Trash',
-    make('p', { class: 'part-note' }, 'Deleted channels that you manage. Restoring one brings back its messages, files, members and webhooks.'),
+  const dialog = openDialog('trash-dialog', t('Trash'),
+    make('p', { class: 'part-note' }, t('Deleted channels that you manage. Restoring one brings back its messages, files, members and webhooks.')),
     trashList({ ...options, onRestored: restored }));
 }
