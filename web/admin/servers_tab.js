@@ -1,4 +1,5 @@
 // The admin's view of the cluster: which servers are running, and what that means for the team.
+import { backupHealthOf } from '../backups/backup_health.js';
 import { backupsSection } from '../backups/backups_section.js';
 import { make, setText } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
@@ -21,7 +22,7 @@ export function serversTab(admin) {
   const list = make('ul', { class: 'rows', id: 'server-list' });
   const backups = backupsSection(admin);
   const render = () => {
-    backups.render(tab.backups);
+    backups.render(tab.backups && backupHealthOf(tab.backups.status, tab.backups.atMs));
     setText(summary, tab.health?.text ?? t('Waiting for the server to respond…'));
     summary.className = tab.health?.sign ? 'part-news' : 'part-note';
     list.replaceChildren(...tab.health?.servers.map(rowOf) ?? []);

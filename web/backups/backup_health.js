@@ -1,4 +1,5 @@
 // What the state of the scheduled backups means for the team.
+import { backupSign } from './backup_sign.js';
 import { duration } from '../lib/format.js';
 import { commaList, t, tn } from '../languages/translate.js';
 
@@ -54,7 +55,7 @@ export function backupHealthOf(backups, now) {
       warnings: [t('If the servers’ disks are lost, so is everything in this chat. Ask whoever runs your servers to set up backups.')] };
   }
   if (!backups.destination) {
-    return { sign: t('Isolated copy'), isFailing: false, text: t('Backups are off.'), verification: '', destination: '',
+    return { sign: backupSign(backups), isFailing: false, text: t('Backups are off.'), verification: '', destination: '',
       warnings: [t('This server runs with “-isolated”. It takes no backups, and sends no mail or push notifications.')] };
   }
   const { error, isRunning, isOnDataDisk, isUnowned, damagedCount = 0, histories = [] } = backups;
@@ -66,14 +67,14 @@ export function backupHealthOf(backups, now) {
   const next = isRunning ? t('One is running now.|backup') : t('They run every {duration}.|backups', { duration: span(Number(backups.everyMs)) });
   const hosts = commaList([...new Set(histories.map(({ host }) => host || t('an unknown server')))].sort());
   const problems = [
-    { holds: damagedCount > 0, sign: t('Backups damaged'),
+    { holds: damagedCount > 0,
       text: `${tn('{count} backup is damaged, and cannot be restored in full.', '{count} backups are damaged, and cannot be restored in full.', damagedCount, { count: damagedCount })} ${ASK}` },
-    { holds: Boolean(error), sign: t('Backups failing'), text: t('Backups are failing. Tell whoever runs your servers: {reason}', { reason: error }) },
-    { holds: histories.length > 1, sign: t('Backups conflict'),
+    { holds: Boolean(error), text: t('Backups are failing. Tell whoever runs your servers: {reason}', { reason: error }) },
+    { holds: histories.length > 1,
       text: `${tn('{count} copy of this chat has stored backups here (from {hosts}), so a restore could bring back the wrong one.', '{count} copies of this chat have stored backups here (from {hosts}), so a restore could bring back the wrong one.', histories.length, { hosts })} ${ASK}` },
     { holds: isOnDataDisk, text: t('The backups are on the same disk as the chat, and would be lost with it.') },
     { holds: isUnowned, text: `${t('Old backups are not removed, because this server was moved or copied.')} ${ASK}` },
   ].filter(({ holds }) => holds);
-  return { sign: problems[0]?.sign ?? '', isFailing: Boolean(error), text: error ? last : `${last} ${next}`,
+  return { sign: backupSign(backups), isFailing: Boolean(error), text: error ? last : `${last} ${next}`,
     verification: verificationOf(backups, now), destination: destinationOf(backups), warnings: problems.map(({ text }) => text) };
 }

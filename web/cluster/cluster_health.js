@@ -1,6 +1,6 @@
 // Which servers are down, and what that means for the team. The cluster does not announce it, so this polls Status
 // for those who may call it.
-import { backupHealthOf } from '../backups/backup_health.js';
+import { backupSign } from '../backups/backup_sign.js';
 import { tab } from '../store/state.js';
 import { commaList, language, t, tn } from '../languages/translate.js';
 
@@ -58,7 +58,7 @@ export class ClusterHealth {
 
   /** What is wrong, in two or three words; empty while all is well. */
   get sign() {
-    return tab.health?.sign || tab.backups?.sign || '';
+    return tab.health?.sign || backupSign(tab.backups?.status);
   }
 
   /** @param {{client: import('../raftogram.js').Client, mayAsk: () => boolean}} options */
@@ -78,7 +78,7 @@ export class ClusterHealth {
     const status = canAsk ? await this.#client.call('Status', {}, { timeoutMs: POLL_WHILE_DOWN_MS }).catch(() => null) : null;
     if (round !== this.#round) return;
     tab.health = status?.members.length ? healthOf(status) : null;
-    tab.backups = status && tab.health ? backupHealthOf(status.backups, Date.now()) : undefined;
+    tab.backups = status && tab.health ? { status: status.backups, atMs: Date.now() } : undefined;
     this.#timer = window.setTimeout(() => this.poll(), tab.health?.sign ? POLL_WHILE_DOWN_MS : POLL_MS);
   }
 }

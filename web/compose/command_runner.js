@@ -1,7 +1,7 @@
 // Stands between the message box and the outbox: a text that looks like a command gets past only if the user says so.
 import { COMMANDS, botCommands, commandIn, isTaken, mayBeOfBot, misuseOf, obstacleOf } from './commands.js';
 import { explain } from '../lib/format.js';
-import { begunCommand, wordsOf } from './mention_choices.js';
+import { begunCommand, wordsOf } from './typed_words.js';
 import { held } from '../lib/held_calls.js';
 import { isProvisional } from '../people/new_directs.js';
 import { promptly } from '../lib/connection.js';

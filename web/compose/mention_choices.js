@@ -1,5 +1,5 @@
-// Which names are offered for a mention or a command that is being written.
-import { foldCharacter } from '../lib/fold.js';
+// Which names are offered for a mention that is being written.
+import { withoutEnd, wordsOf } from './typed_words.js';
 import { directory } from '../people/directory.js';
 import { ALL, EVERYONE, begunReference } from '../references.js';
 import { t } from '../languages/translate.js';
@@ -7,18 +7,6 @@ import { t } from '../languages/translate.js';
 const GROUPS_MAX = 3; // among the choices
 
 export const EVERYONE_NOTES = { here: t('Notifies members who have the chat open'), channel: t('Notifies all members of this channel') };
-
-/**
- * As begunReference(), for the name of a command.
- * @param {string} text
- */
-export const begunCommand = (text) => (/^\s*\/[\w-]*$/.test(text) ? { sign: '/', text: text.trim().slice(1), at: text.indexOf('/') } : null);
-
-/** @param {string} text */
-export const wordsOf = (text) => ` ${Array.from(text, foldCharacter).join('').replace(/[\s._-]+/gu, ' ')}`;
-
-/** @param {string} text */
-export const withoutEnd = (text) => text.replace(/[\s._-]+$/u, '');
 
 /**
  * As begunReference(), for a cluster that stores mentions. There one may follow any character outside ASCII, since many

@@ -4,7 +4,7 @@ import { isPassing } from '../raftogram.js';
 import { groups } from '../groups/known_groups.js';
 import { directory } from '../people/directory.js';
 import { markedNodes } from '../markup/markdown.js';
-import { withoutEnd, wordsOf } from './mention_choices.js';
+import { withoutEnd, wordsOf } from './typed_words.js';
 import { ALL, idsIn, references } from '../references.js';
 import { promptly } from '../lib/connection.js';
 import { held } from '../lib/held_calls.js';

@@ -1,7 +1,7 @@
 // The images of custom emoji, as blob URLs.
 import { HEAD_BYTES, isAnimated } from '../files/animation.js';
 import { make } from '../lib/dom.js';
-import { pictureStorage } from '../people/pictures.js';
+import { pictureStorage } from '../people/picture_storage.js';
 import { loadImage } from '../people/square.js';
 import { tab } from '../store/state.js';
 import { ask, client } from './known_emoji.js';

@@ -1,7 +1,7 @@
 // The previews and pictures of the offline copy. One is kept only while a kept message, account or emoji has it,
 // because only those are checked against the cluster.
 import { keepPreviewsIn, prefetchPreview } from '../files/previews.js';
-import { keepPicturesIn } from '../people/pictures.js';
+import { keepPicturesIn } from '../people/picture_storage.js';
 import { slices, tab } from '../store/state.js';
 import { allOf } from './tail.js';
 

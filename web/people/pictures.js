@@ -1,5 +1,6 @@
 // People's pictures, as blob URLs. A program can store a large or animated one, so each is drawn again.
 import { directory } from './directory.js';
+import { pictureStorage } from './picture_storage.js';
 import { MIDDLE, drawSquare, loadImage } from './square.js';
 
 /** @typedef {{avatarUrl: string, url: string, retryAtMs: number}} Entry `url` is empty while there is nothing to show */
@@ -11,14 +12,6 @@ const RETRY_MS = 20000;
 /** @type {Map<string, Entry>} by user id, the least recently used first */
 const entries = new Map();
 let loadCount = 0;
-/** @typedef {{get(avatarUrl: string): Promise<Blob | undefined>, put(avatarUrl: string, blob: Blob): unknown}} PictureStorage */
-/** @type {PictureStorage | undefined} */
-let storage;
-
-/** @param {PictureStorage} given of the offline copy */
-export function keepPicturesIn(given) { storage = given; }
-
-export const pictureStorage = () => storage;
 
 /** @param {string} userId */
 function drop(userId) {
@@ -50,13 +43,13 @@ export const pictureOf = (userId) => currentEntry(userId)?.url ?? '';
  * @returns {Promise<Blob | null>} null if it cannot be shown
  */
 async function download(avatarUrl) {
-  const kept = await storage?.get(avatarUrl);
+  const kept = await pictureStorage()?.get(avatarUrl);
   if (kept) return kept;
   const response = await directory.client?.call('GetAvatar', { userId: avatarUrl.split('/').at(-2) });
   const image = response && await loadImage(`data:${response.contentType};base64,${response.image}`);
   if (!image) return null;
   const blob = await new Promise((done) => { drawSquare(image, MIDDLE).toBlob(done, 'image/jpeg', 0.92); });
-  if (blob) storage?.put(avatarUrl, blob);
+  if (blob) pictureStorage()?.put(avatarUrl, blob);
   return blob;
 }
 

@@ -76,7 +76,7 @@ export const tab = store.record({ name: 'tab', isPersisted: false }, {
   hasPreferences: false, // from a node
   connection: { shown: 'starting', level: 'wait', sign: t('Connecting…'), line: t('Connecting…'), detail: '' },
   health: /** @type {import('../cluster/cluster_health.js').Health | null} */ (null),
-  backups: /** @type {import('../backups/backup_health.js').BackupHealth | undefined} */ (undefined),
+  backups: /** @type {{status?: import('../backups/backup_health.js').BackupsStatus | null, atMs: number} | undefined} */ (undefined),
   inboxChanges: 0, // grows when the inbox is worth reading again
   inboxExcess: Infinity, // unread items beyond those that the cluster counts, if a scan has told
   threadChanges: 0, // that the inbox may not know of
