@@ -14,7 +14,7 @@ target_link_libraries(raftogram_testlib PUBLIC raftogram_base PkgConfig::CMOCKA)
 
 set(modules base auth tls raft storage store backup backups chat peer json net http1 rpc h2 config driver presence
           fetch mail s3 provider search dispatch services frontend_common frontend_grpc frontend_ws frontend_http
-          frontend_irc acme manifest markup blocks import_read previews)
+          frontend_irc acme languages manifest markup blocks import_read previews)
 if(TARGET raftogram_frontend_mcp)
   list(APPEND modules frontend_mcp)
 endif()

@@ -1,5 +1,7 @@
 // The web UI: creates its parts and connects them. A part gets what it needs as arguments, and follows the
 // store. docs/design/web.md describes the folders. The exports are for the browser's console and the tests.
+import { watchVersion } from './lib/version_watch.js'; // listens while the catalog loads
+import './languages/document.js';
 import { Status, connect } from './raftogram.js';
 import { AccountControls } from './accounts/account_controls.js';
 import { AdminControls } from './admin/admin_controls.js';
@@ -46,7 +48,6 @@ import { Timeline } from './messages/timeline.js';
 import { TrashControls } from './trash/trash_controls.js';
 import { addressed } from './compose/typed_mentions.js';
 import { outgoing, startMarks } from './writing/marks.js';
-import { watchVersion } from './lib/version_watch.js';
 import { followViewport } from './lib/viewport.js';
 import { Welcome } from './channels/welcome.js';
 import { showBanner, showClusterNews, startClusterBanner } from './shell/cluster_banner.js';

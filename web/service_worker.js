@@ -1,6 +1,7 @@
 // Keeps the page's own files, so that it opens at once, and also when its node is down. A visit gets the kept document,
 // and the node is asked behind it. docs/design/slow-links.md has the rules. Browsers run this over https and on
 // localhost only.
+/* global CATALOG, keptCatalogs, tagOf -- languages/worker.js */
 const CACHE = 'raftogram';
 const PATIENCE_MS = 3000; // for the node, if the file is kept
 const ROOT = new URL('./', self.location.href).href;
@@ -28,7 +29,7 @@ const after = (ms, value) => new Promise((done) => { setTimeout(done, ms, value)
 const markOutdated = () => caches.open(CACHE).then((cache) => cache.put(OUTDATED, new Response(''))).catch(() => {});
 const markInDoubt = (cache) => cache.put(DOUBT, new Response('')).catch(() => cache.delete(ROOT, { ignoreVary: true })); // the disk is full
 
-self.importScripts('./push/sounded.js', './push/worker.js', './share/worker.js');
+self.importScripts('./languages/worker.js', './push/sounded.js', './push/worker.js', './share/worker.js');
 
 self.addEventListener('install', () => self.skipWaiting());
 self.addEventListener('activate', (event) => event.waitUntil(self.clients.claim()));
@@ -81,7 +82,9 @@ async function keepDocument(cache, response) {
     await markInDoubt(cache);
     return 'foreign';
   }
-  await Promise.all(fresh.files.map((url) => renew(cache, url)));
+  const tag = tagOf((await keptCatalogs(cache)).at(-1));
+  const catalog = fresh.version && tag !== 'en' && kept?.version !== fresh.version ? [`${ROOT}${fresh.version}/${tag}.json`] : [];
+  await Promise.all([...fresh.files, ...catalog].map((url) => renew(cache, url)));
   if (kept && kept.version !== fresh.version) await keepWithNamed(cache, new Set(fresh.files), (url) => renew(cache, url));
   const isKept = await hasAll(cache, fresh.files) && await cache.put(ROOT, response).then(() => true, () => false);
   if (isKept) await Promise.all([cache.delete(DOUBT), cache.delete(OUTDATED)]);
@@ -178,6 +181,8 @@ function keepWithNamed(cache, urls, keep) {
 async function keepLoadedFiles(files) {
   const cache = await caches.open(CACHE);
   files.delete(ROOT);
+  const tag = tagOf([...files].findLast((url) => CATALOG.test(url)));
+  await Promise.all((await keptCatalogs(cache)).filter((url) => tagOf(url) !== tag).map((url) => cache.delete(url, { ignoreVary: true })));
   await Promise.all([...files].map((url) => renew(cache, url)));
   if (!await keptDocument(cache)) await renewDocument(cache);
 }

@@ -3,9 +3,10 @@
 //
 // Whoever has read the provider's URL can authenticate there, and send this browser a link to the callback. The
 // browser's cookie then fits, but the link opens in a tab that has not begun the flow.
+import './languages/document.js';
 import { loadSession, saveSession, tabNotes } from './accounts/session.js';
 import { make } from './lib/dom.js';
-import { t, translateDocument } from './languages/translate.js';
+import { t } from './languages/translate.js';
 
 /**
  * Ends the session that this login replaces. The request outlives this document.
@@ -23,7 +24,6 @@ function revoke(token) {
  * @param {...HTMLElement} choices
  */
 function show(title, why, ...choices) {
-  translateDocument();
   document.head.append(make('meta', { name: 'viewport', content: 'width=device-width, initial-scale=1' }),
     ...['style.css', 'accounts/accounts.css'].map((path) => make('link', { rel: 'stylesheet', href: new URL(path, import.meta.url).href })));
   document.body.replaceChildren(make('main', { class: 'login-screen' },

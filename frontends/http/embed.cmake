@@ -1,7 +1,7 @@
 # cmake -D ROOT=web -D MORE=openapi.json -D GZIP=gzip -D ESBUILD=esbuild
 #       -D OUTPUT=embedded_files.c -P embed.cmake
 # The files of a folder, their bundle, and one more file, as arrays of bytes: as they are, and
-# compressed where that makes them smaller. Hidden files, tests and notes stay out.
+# compressed where that makes them smaller. Hidden files, tests, notes and the English catalog stay out.
 cmake_minimum_required(VERSION 3.22)
 include(${CMAKE_CURRENT_LIST_DIR}/bundle.cmake)
 include(${CMAKE_CURRENT_LIST_DIR}/../../cmake/embed_bytes.cmake)
@@ -24,7 +24,7 @@ ${EMBED_PRAGMA}
 set(rows "")
 set(number 0)
 foreach(path IN LISTS files)
-  if(path MATCHES "(^|/)[.]" OR NOT path MATCHES
+  if(path MATCHES "(^|/)[.]|^languages/en[.]json$" OR NOT path MATCHES
      "[.](html|js|mjs|css|svg|png|ico|json|webmanifest|woff2|txt)$")
     continue()
   endif()
@@ -33,6 +33,12 @@ foreach(path IN LISTS files)
     set(file ${MORE})
   elseif(path IN_LIST bundled)
     set(file ${BUNDLE}/${path})
+  endif()
+  # The bundle has copies of data, such as the catalogs.
+  file(SHA256 ${file} digest)
+  if(DEFINED row_${digest})
+    string(APPEND rows "    {\"/${path}\", ${row_${digest}}},\n")
+    continue()
   endif()
   embed_bytes(${file} bytes size)
   # Without its name and time, so that each build makes the same.
@@ -45,7 +51,8 @@ foreach(path IN LISTS files)
   endif()
   file(APPEND ${OUTPUT} "static const unsigned char file_${number}[] =\n${bytes};\n"
                         "static const unsigned char packed_${number}[] =\n${packed_bytes};\n")
-  string(APPEND rows "    {\"/${path}\", file_${number}, ${size}, packed_${number}, ${packed_size}},\n")
+  set(row_${digest} "file_${number}, ${size}, packed_${number}, ${packed_size}")
+  string(APPEND rows "    {\"/${path}\", ${row_${digest}}},\n")
   math(EXPR number "${number} + 1")
 endforeach()
 file(REMOVE ${OUTPUT}.gz)

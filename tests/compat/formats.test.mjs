@@ -49,6 +49,25 @@ test('an upgraded cluster returns to 0.2.0 until it is finalized, which max_form
   assertNothingQuarantined(first);
 });
 
+test("a browser's language keeps the rollback to 0.2.0, and a chosen one waits for all voters", async (t) => {
+  const team = await Team.create({ size: 3 });
+  t.after(() => team.destroy());
+  const [old, node] = team.cluster.nodes;
+  old.program = LAST.daemon;
+  await team.start();
+  const set = async (language, isLanguageSuggestion) => {
+    const headers = { ...team.root, 'content-type': 'application/json' };
+    const body = JSON.stringify({ settings: { language }, isLanguageSuggestion });
+    return (await fetch(`http://${node.http}/raftogram.v1.Accounts/SetNotifications`, { method: 'POST', headers, body })).json();
+  };
+  await until('the refusal', async () => /MEMBER_TOO_OLD/.test(JSON.stringify(await set('de'))));
+  for (const build of [TODAY, LAST, TODAY]) {
+    await restartAs(team.cluster, old, build);
+    for (const request of [['de', true], ['']]) assert.equal((await until('a response', async () => (await set(...request)).settings)).language, '');
+  }
+  await until('the language', async () => (await set('de')).settings?.language === 'de');
+});
+
 test('0.2.0 refuses the data and the backup of a new cluster, unless that has max_format', async (t) => {
   for (const maxFormat of [0, 11]) {
     const cluster = await start(await createCluster(t, TODAY, { size: 1, maxFormat }));

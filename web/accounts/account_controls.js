@@ -6,10 +6,11 @@ import { CALL_OPTIONS } from '../lib/forms.js';
 import { mail } from '../mail/mail.js';
 import { onDemand } from '../lib/on_demand.js';
 import { tabNotes } from './session.js';
-import { session } from '../store/state.js';
-import { loadSettings } from '../notifications/hours.js';
+import { part } from '../lib/dom.js';
+import { followLanguage } from '../notifications/language.js';
 import { t, tn } from '../languages/translate.js';
 
+const withLanguageDialog = onDemand(() => import('../notifications/language_dialog.js'), { sheet: new URL('../lib/dialogs.css', import.meta.url) });
 const withAccountDialog = onDemand(() => import('./account_dialog.js'), { sheet: new URL('../lib/dialogs.css', import.meta.url) });
 
 const RELOAD_MS = 50000; // a node confirms the identity about once a minute
@@ -36,6 +37,8 @@ export class AccountControls {
     this.#unsentCount = unsentCount;
     this.#onProfileChange = onProfileChange;
     client.on('hello', () => { this.#loaded.atMs = 0; }); // another node, or another configuration
+    part('language-button').addEventListener('click', () =>
+      withLanguageDialog(({ openLanguageDialog }) => openLanguageDialog(client, Boolean(login.sessionUserId))));
     client.on('secondFactorRequired', () => login.demandSecondFactor());
     // The link that confirms an address opens in another tab, or on another device.
     window.addEventListener('focus', () => { if (this.#prompt.isShown) this.#reloadAccount(); });
@@ -52,7 +55,7 @@ export class AccountControls {
       this.#login.demandSecondFactor();
     } else {
       directory.learn([response.user]);
-      if (!session.notifications) loadSettings(this.#client, CALL_OPTIONS).catch(() => {}); // for their form, without a connection
+      followLanguage(this.#client).catch(() => {}); // also keeps the settings for their form, without a connection
       this.#prompt.show(response.user);
       if (this.#typedAddress) this.showOwn(undefined, true, this.#typedAddress);
       this.#typedAddress = '';

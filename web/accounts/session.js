@@ -1,5 +1,6 @@
 // Stores the session of an account. It is in localStorage, so all tabs share it and it survives reloads.
 // `tabNotes` carries small values from one document of a tab to the next.
+import { storeTag } from '../languages/choice.js';
 
 /**
  * @typedef {object} Session
@@ -58,6 +59,7 @@ export function saveSession({ token, userId, expiresUnixMs, replacedByUnixMs, re
  */
 export function removeSession({ token }, reason) {
   if (loadSession()?.token !== token) return;
+  storeTag(''); // the login screen follows the browser
   try {
     localStorage.setItem(KEY, JSON.stringify({ reason }));
   } finally {

@@ -1,14 +1,13 @@
 // Sets the user's status and "do not disturb".
 import { make } from '../lib/dom.js';
 import { button, field, form, input, select } from '../lib/forms.js';
-import { statusOf } from '../people/status.js';
+import { endTime, statusOf } from '../people/status.js';
 import { actions } from '../store/actions.js';
-import { locale, t } from '../languages/translate.js';
+import { t } from '../languages/translate.js';
 
 const TEXT_BYTES_MAX = 256;
 const HOUR_MS = 3600000;
 const MORNING_HOUR = 8;
-const endTime = new Intl.DateTimeFormat(locale, { month: 'short', day: 'numeric', hour: 'numeric', minute: '2-digit' });
 
 /**
  * @param {number} days from today

@@ -89,7 +89,7 @@ export function inviteTab(admin) {
   kinds.addEventListener('change', () => addresses?.setKind(guests.radio.checked));
   /** @type {HTMLFormElement} */
   const asking = form({ id: 'new-invite-form', submit: t('Create invite link'), action }, addresses?.element ?? null, kinds,
-    make('div', { class: 'field-pair' }, usesField, field(t('Expires after'), lifetime)), roles.element, end.element, channels);
+    make('div', { class: 'field-pair' }, usesField, addresses?.languageField, field(t('Expires after'), lifetime)), roles.element, end.element, channels);
   if (addresses?.restore()) {
     guests.radio.checked = true;
     kinds.dispatchEvent(new Event('change'));

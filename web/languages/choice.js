@@ -1,7 +1,7 @@
 // Chooses the language of this document: the user's own, or else the browser's.
 import { LANGUAGES } from './shipped.js';
 
-export const LANGUAGE_KEY = 'raftogram.language';
+const LANGUAGE_KEY = 'raftogram.language';
 
 /** @param {string} tag */
 export const baseOf = (tag) => tag.split('-')[0].toLowerCase();
@@ -20,5 +20,16 @@ export function storedTag() {
     return window.localStorage.getItem(LANGUAGE_KEY) ?? '';
   } catch {
     return '';
+  }
+}
+
+/** @param {string} tag '' forgets it. Returns false if storage is full or forbidden. */
+export function storeTag(tag) {
+  try {
+    if (tag) localStorage.setItem(LANGUAGE_KEY, tag);
+    else localStorage.removeItem(LANGUAGE_KEY);
+    return true;
+  } catch {
+    return false;
   }
 }

@@ -1,6 +1,6 @@
 // Texts in the reader's language (docs/design/languages.md). Modules that import this run once the catalog is there.
 // ./do generate extracts the texts, so each is one literal in single quotes. "Archive|verb" adds a context.
-import { baseOf, browserTags, languageFor, storedTag } from './choice.js';
+import { baseOf, languageFor, storedTag } from './choice.js';
 import { RIGHT_TO_LEFT } from './shipped.js';
 
 /** @typedef {Record<string, string | number | undefined>} Values */
@@ -10,12 +10,15 @@ import { RIGHT_TO_LEFT } from './shipped.js';
 const TRIES_MAX = 8; // behind a load balancer, the next request may reach a node that has the version
 const PATIENCE_MS = 20000; // then English is better than an empty screen
 
+/** @param {string} tag */
+export const catalogUrl = (tag) => new URL(`${tag}.json`, import.meta.url).href;
+
 /** @type {(tag: string) => Promise<Catalog | null>} */
 async function load(tag) {
   const signal = AbortSignal.timeout(PATIENCE_MS);
   let found = null;
   for (let tries = 0; !found && tries < TRIES_MAX; tries += 1) {
-    found = await fetch(new URL(`${tag}.json`, import.meta.url), { signal }).then((response) => (response.ok ? response.json() : null)).catch(() => null);
+    found = await fetch(catalogUrl(tag), { signal }).then((response) => (response.ok ? response.json() : null)).catch(() => null);
   }
   return found;
 }
@@ -25,17 +28,10 @@ const catalog = wantedLanguage === 'en' ? null : await load(wantedLanguage);
 export const language = catalog ? wantedLanguage : 'en';
 export const isRightToLeft = RIGHT_TO_LEFT.includes(language);
 
-function chooseLocale() {
-  try {
-    const { locale: own, hourCycle } = new Intl.DateTimeFormat(undefined, { hour: 'numeric' }).resolvedOptions();
-    return `${new Intl.Locale([own, ...browserTags].find((tag) => baseOf(tag) === baseOf(language)) ?? language, { hourCycle })}`;
-  } catch {
-    return language; // the browser's tag is malformed
-  }
-}
+const { locale: own, hourCycle } = new Intl.DateTimeFormat(undefined, { hour: 'numeric' }).resolvedOptions(); // not translated: the browser's
 
-/** For dates and numbers: the language, in the browser's region if that fits, and with its 12 or 24 hours. */
-export const locale = chooseLocale();
+/** For dates and numbers: the language, with the browser's region and its 12 or 24 hours. */
+export const locale = baseOf(own) === baseOf(language) ? own : `${new Intl.Locale(language, { region: new Intl.Locale(own).maximize().region, hourCycle })}`;
 
 const numbers = new Intl.NumberFormat(locale);
 const plurals = new Intl.PluralRules(language);
@@ -69,13 +65,3 @@ export const listText = (items, type) => new Intl.ListFormat(catalog ? locale : 
 
 /** @type {(items: string[]) => string} "A, B, C" */
 export const commaList = (items) => items.join(t(', |between the items of a list'));
-
-/** Call it before anything is added to the document, whose texts are all in the catalog. */
-export function translateDocument() {
-  for (const element of catalog ? document.body.querySelectorAll('*') : []) {
-    for (const node of [...element.childNodes, ...element.attributes]) {
-      if (/^(#text|aria-label|title|placeholder)$/.test(node.nodeName)) node.nodeValue = `${node.nodeValue}`.replace(/\S(.*\S)?/, (text) => t(text));
-    }
-  }
-  Object.assign(document.documentElement, { lang: language, dir: isRightToLeft ? 'rtl' : 'ltr' });
-}

@@ -102,5 +102,5 @@ export function explain({ reason = '', code, message = '' }) {
   if (message.includes('send_unix_ms')) return t('its time has passed');
   const clause = BY_CODE[code ?? 0] ?? t('something went wrong');
   if (!message || !DETAILED_CODES.includes(code) || CODE_IN_TEXT.test(message)) return clause;
-  return code === undefined ? message : withNodeMessage(clause, message);
+  return code === undefined ? message : t(`|${reason}`) || withNodeMessage(clause, message); // not translated: scripts/languages/reasons.mjs
 }

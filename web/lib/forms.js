@@ -90,7 +90,7 @@ export const usernameHint = (userId) => make('input', { name: 'username', autoco
 
 /**
  * @param {string} id
- * @param {[string, number][]} choices label and value; the first is the default
+ * @param {[string, number | string][]} choices label and value; the first is the default
  * @returns {HTMLSelectElement}
  */
 export const select = (id, choices) =>

@@ -6,6 +6,9 @@ const RELOADED_KEY = 'raftogram.reloadedForVersion';
 const CHECK_MS = 10 * 60000;
 const AFTER_FAILOVER_MS = 30000; // the page's node may be restarting while the client uses another
 
+/** @type {Promise<string>} how the node's document differs from the kept one that the service worker has served */
+const difference = new Promise((done) => { navigator.serviceWorker?.addEventListener('message', ({ data }) => data.document && done(data.document)); });
+
 /** @param {string} text */
 const versionIn = (text) => /static-\w+(?=\/)/.exec(text)?.[0];
 
@@ -46,10 +49,10 @@ export function watchVersion(client) {
   const wasAutomatic = noteReload(false);
   let isUsed = false;
   for (const event of ['pointerdown', 'keydown']) document.addEventListener(event, () => { isUsed = true; }, { capture: true, once: true });
-  navigator.serviceWorker?.addEventListener('message', ({ data }) => {
+  difference.then((kind) => {
     const [visit] = /** @type {PerformanceNavigationTiming[]} */ (performance.getEntriesByType('navigation'));
-    if (data.document === 'foreign' && client.state !== 'open') window.location.reload(); // to a proxy's login
-    if (data.document !== 'changed') return;
+    if (kind === 'foreign' && client.state !== 'open') window.location.reload(); // to a proxy's login
+    if (kind !== 'changed') return;
     const isOffered = isUsed || (visit?.type === 'reload' && wasAutomatic);
     noteReload(!isOffered);
     if (isOffered) part('upgrade').hidden = false;

@@ -1,10 +1,11 @@
 // The field of the invite form into which an admin pastes addresses.
 import { addressKey, readAddresses } from './address_list.js';
 import { make } from '../lib/dom.js';
-import { CALL_OPTIONS, field } from '../lib/forms.js';
+import { CALL_OPTIONS, field, select } from '../lib/forms.js';
 import { Mailing } from './mailing.js';
 import { memory } from '../lib/memory.js';
 import { held } from '../lib/held_calls.js';
+import { languageNames } from '../languages/names.js';
 import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
@@ -56,6 +57,8 @@ export class InviteAddresses {
   /** @type {Promise<Map<string, User>> | null} */
   #accounts = null;
   #restored = make('p', { class: 'part-note', hidden: '' }, t('This list was interrupted. Choose its roles, channels and dates again, and send the rest.'));
+  #language = select('invite-language', [[t('The server’s default'), ''], ...languageNames()]);
+  languageField = field(t('Language of the mail'), this.#language);
   element = make('div', {}, this.#restored,
     field(t('Email addresses'), this.#text, t('paste them from a mail program or a spreadsheet, or leave this empty for a link')), this.#mailing.element);
 
@@ -66,6 +69,7 @@ export class InviteAddresses {
   constructor(client, onChange) {
     this.#client = client;
     this.#onChange = onChange;
+    this.languageField.hidden = true;
     this.#text.addEventListener('input', () => {
       this.#remember(null);
       this.#read().catch(() => {}); // send() reports it
@@ -100,6 +104,7 @@ export class InviteAddresses {
   }
 
   async #read() {
+    this.languageField.hidden = !this.isUsed;
     this.#onChange();
     this.#accounts ??= this.#mailing.load(this.#client).then(() => accountsByAddress(this.#client)).catch((error) => {
       this.#accounts = null;
@@ -128,8 +133,9 @@ export class InviteAddresses {
     this.#mailing.element.scrollIntoView({ block: 'nearest' });
     // Only the addresses: an export may have passwords.
     this.#remember({ addresses: this.#mailing.due.map(({ label }) => label), isForGuests: this.#mailing.isForGuests });
+    const language = this.#language.value;
     try {
-      const isComplete = await this.#mailing.send(this.#client, ({ invite }) => (invite?.userId ? { ttlMs: settings.ttlMs } : settings));
+      const isComplete = await this.#mailing.send(this.#client, ({ invite }) => ({ ...invite?.userId ? { ttlMs: settings.ttlMs } : settings, ...language && { language } }));
       if (isComplete) this.#remember(null);
     } finally {
       this.#text.readOnly = false;

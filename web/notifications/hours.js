@@ -4,7 +4,7 @@ import { isEqual } from '../store/effects.js';
 
 /** @typedef {{weekday: number, fromMinute: number, toMinute: number}} Hours */
 /** @typedef {{timeZone: string, hours: Hours[]}} Schedule */
-/** @typedef {Schedule & {isMailOff: boolean}} Settings */
+/** @typedef {Schedule & {isMailOff: boolean, language?: string}} Settings */
 
 const DAY_MINUTES = 1440;
 const WEEKDAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun']; // not translated: compared with the names in en-US

@@ -1,7 +1,7 @@
 // The service worker's part of push: shows each message of the push service, and renews a subscription that the browser
 // has replaced. Browsers end a subscription whose messages show nothing, so one that a tab has sounded for replaces that
 // notification in silence.
-/* global claimSound -- sounded.js */
+/* global claimSound, loadTranslation -- sounded.js and languages/worker.js */
 
 /** @typedef {{channelId?: string, sequence?: string, title?: string, body?: string, url?: string, inboxUnread?: number}} Content */
 
@@ -82,7 +82,7 @@ async function callPush(method, request, token) {
     const response = await fetch(`raftogram.v1.Push/${method}`, { method: 'POST', headers, body: JSON.stringify(request) }).catch(() => null);
     if (response?.ok) return;
     const isFinal = response !== null && response.status < 500 && response.status !== 429;
-    if (isFinal || tries === RETRY_WAITS_MS.length) throw new Error(`${method} failed`);
+    if (isFinal || tries === RETRY_WAITS_MS.length) throw new Error(`${method} failed`); // not translated: never shown
     await new Promise((done) => { setTimeout(done, RETRY_WAITS_MS[tries]); });
   }
 }
@@ -103,8 +103,14 @@ async function renewSubscription() {
   if (endpoint !== stored.endpoint) await callPush('UnregisterPush', { endpoint: stored.endpoint }, token).catch(() => {});
 }
 
+async function showStopped() {
+  // @ts-expect-error: languages/worker.js defines it
+  const { t } = await loadTranslation();
+  await showPush({ title: t('Notifications have stopped'), body: t('Open the chat to get them again.') });
+}
+
 // Without the permission to notify, neither works.
 worker.addEventListener('pushsubscriptionchange', (/** @type {any} */ event) => event.waitUntil(
   navigator.locks.request('raftogram.push', renewSubscription)
-    .catch(() => showPush({ title: 'Notifications have stopped', body: 'Open the chat to get them again.' }).catch(() => {}))));
+    .catch(() => showStopped().catch(() => {}))));
 worker.addEventListener('push', (/** @type {any} */ event) => event.waitUntil(showPush(contentOf(event.data))));

@@ -1,12 +1,16 @@
 // The field for a code of the second factor, in any form that takes a password. It appears once it is known to be needed.
 import { make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, field, input } from '../lib/forms.js';
-import { t } from '../languages/translate.js';
+import { language, t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Methods} Methods */
 
 /** @param {string} id */
 export const codeInput = (id) => input(id, { name: 'code', autocomplete: 'one-time-code', inputmode: 'numeric', autocapitalize: 'none', required: '', dir: 'ltr' });
+
+/** @param {string} message the node's */
+const causeOf = (message) => (message.startsWith('too many') ? t('Too many failed attempts. Wait a moment and try again.')
+  : t('The code is wrong, has expired or was used already. Check the device’s clock, and try the next code.'));
 
 /**
  * A wrong password and a wrong code have the same reason. Only the node's message tells them apart.
@@ -14,7 +18,7 @@ export const codeInput = (id) => input(id, { name: 'code', autocomplete: 'one-ti
  * @param {string} [wrong] reports a wrong password
  */
 export function withCause(error, wrong) {
-  if (/^(the (recovery )?code|too many wrong codes)/.test(error.message)) return new Error(error.message);
+  if (/^(the (recovery )?code|too many wrong codes)/.test(error.message)) return new Error(language === 'en' ? error.message : causeOf(error.message));
   return error.reason === 'LOGIN_FAILED' && wrong ? new Error(wrong) : error;
 }
 

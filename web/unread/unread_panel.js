@@ -72,7 +72,6 @@ export class UnreadPanel {
   /** @param {Parts} parts */
   constructor(parts) {
     this.#parts = parts;
-    part('unread-close').setAttribute('aria-label', t('Close the unread messages'));
     afterChange(() => [parts.channels.statesVersion, tab.inboxChanges, session.overridden], this.#followSoon);
     afterChange(() => [tab.isLocked, tab.name], () => this.#close());
   }

@@ -1,6 +1,6 @@
 /* Appends to the list of members.h. */
-#include "chat/channels/apply_access.h"
 #include "chat/apply_record_access.h"
+#include "chat/channels/apply_access.h"
 #include "chat/slack/members.h"
 
 #define CHANGES_OF_COMMAND_BITS 16 /* no command makes more */

@@ -13,7 +13,7 @@ import { promisify } from 'node:util';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { ROOT, until } from '../../integration/lib/cluster.mjs';
 import { assertNoComplaints, launchFull, visit, WITHOUT_WORKER } from '../lib/browser.mjs';
-import { BUNDLE, bundledFiles } from '../lib/bundle.mjs';
+import { BUNDLE, CATALOG, bundledFiles } from '../lib/bundle.mjs';
 import { Shipped } from '../lib/shipped.mjs';
 
 const FIRST_LOAD_BYTES_MAX = 200000;
@@ -127,6 +127,23 @@ for (const [kind, options] of [['with', {}], ['without', WITHOUT_WORKER]]) {
     await page.locator('dialog[open]').waitFor();
   });
 }
+
+test('a catalog loads beside the script, and only that one is kept, also over an upgrade', async (t) => {
+  const [balancer, context] = await Promise.all([startBalancer(t), newContext(t, { locale: 'ja' })]);
+  balancer.admit = (path) => !path.includes('chunk') || until('the catalog', () => balancer.served.some((each) => each.path.endsWith('/ja.json')));
+  const page = await visit(browser, balancer.url, { context, name: 'Ann' });
+  const kept = (version) => until('the kept page', () => page.evaluate(async () => (await caches.match('./'))?.text()).then((text) => text?.includes(version), () => false));
+  await kept(OLD);
+  balancer.releaseFor = () => NEW;
+  await page.evaluate(() => fetch('./')); // has the worker fetch the new version, which no tab has shown
+  await kept(NEW);
+  await page.close();
+  assert.deepEqual(balancer.served.map(({ path }) => path).filter((path) => CATALOG.test(path)), [`/${OLD}/ja.json`, `/${NEW}/ja.json`]);
+  balancer.admit = () => new Promise(() => {});
+  const later = await visit(browser, balancer.url, { context });
+  await later.locator('[lang=ja][dir] #welcome-button').waitFor();
+  assert.equal(await versionOf(later), NEW);
+});
 
 test('an open tab keeps its parts over an upgrade, and offers the new version', async (t) => {
   const [balancer, context] = await Promise.all([startBalancer(t), newContext(t)]);

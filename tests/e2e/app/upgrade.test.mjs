@@ -58,7 +58,7 @@ test('a tab from before the upgrade asks for a reload when a dialog\'s file is g
 
 test('one reload replaces the previous release\'s files, and the page then starts while its node is down', async () => {
   await page.reload();
-  const wanted = readdirSync(WEB, { recursive: true }).filter((file) => /\/.*\.(js|css)$/.test(file) && !file.endsWith('/worker.js')); // parts of the worker
+  const wanted = readdirSync(WEB, { recursive: true }).filter((file) => /\/.*\.(js|css)$/.test(file) && !/\/(worker|preload)\.js$/.test(file)); // parts of the worker and of the bundle
   await until('the new files only', async () => {
     const files = await kept();
     return !files.includes(RETIRED) && wanted.every((file) => files.includes(file));

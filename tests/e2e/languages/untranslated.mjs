@@ -8,7 +8,7 @@ const TEXTS_OF = new Map([['t', 1], ['tParts', 1], ['tn', 2], ['tnParts', 2]]);
 const EXEMPT = /\/\/ .*not translated: \S/;
 const SHOWN_KEY = /^(aria-label|aria-description|title|placeholder|alt|label|textContent|submit)$/;
 const CODE_KEY = /^(class|className|look|rel|style|autocomplete|aria-(describedby|labelledby|keyshortcuts)|rootMargin|authorization|d|viewBox)$/;
-const CODE_CALL = /^(querySelector(All)?|closest|matches|matchMedia|call|RegExp|log|warn|error|DOMException|watchPointer|includes|startsWith|endsWith)$/;
+const CODE_CALL = /^(querySelector(All)?|closest|matches|matchMedia|call|RegExp|RangeError|DOMException|watchPointer|includes|startsWith|endsWith)$/;
 const CLASSES = /^[a-z -]*(\bbutton\b|[a-z]-[a-z§])[a-z§ -]*$/;
 const KEYS = /^(Enter|Escape|Tab|Backspace|Shift|Control|Alt|Meta)$/;
 const PROSE = /(^|[ “(])[A-Z][a-z’]+($|[ .,:…?!])|(^| )[a-z’]+,? [a-z§“][a-z’]*($|[ .,:…§])|§,? \(?[a-z]{2,}($|[ .,)])|^[,.:]? \(?[a-z]{2,}[ )]?$/;
@@ -20,7 +20,7 @@ const placeholdersOf = (text) => [...text.matchAll(/\{(\w+)\}/g)].map(([, name])
 function useOf(node, key, index, use) {
   const byKey = (name) => (SHOWN_KEY.test(name) ? 'shown' : CODE_KEY.test(name) ? 'code' : 'unknown');
   const callee = nameOf(node.callee);
-  if (key === 'key' || key === 'source' || (node.type === 'SwitchCase' && key === 'test') || /^[=!]==$/.test(node.operator) || key === 'quasi') return 'code';
+  if (key === 'key' || key === 'source' || (node.type === 'SwitchCase' && key === 'test') || /^([=!]==|in)$/.test(node.operator) || key === 'quasi') return 'code';
   if (key === 'test') return 'unknown';
   if (/^(Conditional|Logical|Binary)Expression$|^TemplateLiteral$/.test(node.type)) return use;
   if (node.type === 'Property' || node.type === 'AssignmentExpression') return byKey(nameOf(node.key ?? node.left));

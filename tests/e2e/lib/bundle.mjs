@@ -5,5 +5,7 @@ import { BUILD } from '../../integration/lib/cluster.mjs';
 
 export const BUNDLE = join(BUILD, 'frontends/http/bundle');
 
-// The paths of the versioned files.
-export const bundledFiles = (folder = BUNDLE) => readdirSync(folder, { recursive: true }).filter((path) => path.includes('/')).map((path) => `/${path}`);
+export const CATALOG = /\/\w\w(-\w+)?\.json$/;
+
+// The paths of the versioned files that a reader of English needs.
+export const bundledFiles = (folder = BUNDLE) => readdirSync(folder, { recursive: true }).filter((path) => path.includes('/') && !CATALOG.test(path)).map((path) => `/${path}`);

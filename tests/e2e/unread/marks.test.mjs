@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
-import { assertNoComplaints, launch, WITHOUT_WORKER } from '../lib/browser.mjs';
+import { assertNoComplaints, launch, textOfFrame, WITHOUT_WORKER } from '../lib/browser.mjs';
 import { RETRY, see } from '../lib/office.mjs';
 import { readAll } from '../lib/sidebar.mjs';
 import { SETUP_CODE, Team, join } from '../lib/team.mjs';
@@ -119,6 +119,23 @@ test('an undo of "Mark all as read" stores the opened mentions with the marks, o
   await page.click('#sidebar-undo');
   const frame = await until('the write', () => page.evaluate(() => window.firstWrite));
   for (const field of [/"o4/, /"u0/]) assert.match(frame, field);
+});
+
+test('reading a card that the sidebar has not counted yet leaves the earlier ones unread', async () => {
+  const other = await team.open(browser, ann, '#home', WITHOUT_WORKER);
+  let isHeld = false;
+  await other.routeWebSocket(/\/ws$/, (socket) => socket.connectToServer().onMessage((frame) => {
+    if (!isHeld || !JSON.parse(textOfFrame(frame)).method) socket.send(frame);
+  }));
+  await other.reload();
+  await see(other, '#channel-list', 'raced');
+  isHeld = true;
+  await bob.call('SendMessages', { messages: ['@ann early', '@ann late'].map((text) => ({ channelId: 'raced', text })) }, RETRY);
+  await other.click('#inbox-button');
+  await other.locator('#list-items li', { hasText: 'late' }).getByRole('button', { name: 'Mark as read' }).click();
+  await until('the override', async () => (await ann.call('ListPreferences', {})).preferences.some(({ value }) => value.includes('"raced"')));
+  assert.equal((await ann.call('ListInbox', { unreadOnly: true })).items.length, 2);
+  await other.context().close();
 });
 
 test('an inbox beyond the limit of its count still counts down', async () => {

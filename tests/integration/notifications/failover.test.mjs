@@ -33,7 +33,7 @@ describe('three nodes', needsRelay(), () => {
       for (const wrong of [path.replace('bob', 'ann'), path.slice(0, -1), url.pathname]) assert.equal((await post(node, wrong)).status, 403);
       assert.equal((await settings()).isMailOff, false);
       assert.equal((await post(node, path)).status, 200);
-      assert.deepEqual(await settings(), { isMailOff: true, timeZone: 'Europe/Berlin', hours: [] });
+      assert.deepEqual(await settings(), { isMailOff: true, timeZone: 'Europe/Berlin', hours: [], language: '' });
     }
     const code = url.searchParams.get('code');
     const lastIndex = async () => Number((await cluster.status(await cluster.leader())).lastIndex);

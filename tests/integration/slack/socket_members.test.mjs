@@ -148,17 +148,18 @@ test('renaming, archiving and deleting a channel are events for the subscribers 
   const events = ['channel_created', 'channel_deleted', ...['rename', 'archive', 'unarchive'].flatMap((name) => [`channel_${name}`, `group_${name}`])];
   for (const botId of ['karma', 'narrow']) await call('root', 'SetAppFeatures', { botId, features: { events } });
   const [socket, narrow] = [await connect(t, 'karma'), await connect(t, 'narrow')];
-  const make = async (method, request) => (await call('root', method, request)).channel.channelId;
+  const make = async (method, request) => (await call('ann', method, request)).channel?.channelId ?? request.channelId;
   const [hidden, joined] = [await make('CreatePrivateChannel', { name: 'hidden' }), await make('CreatePrivateChannel', { name: 'joined', memberIds: ['karma'] })];
   for (const channelId of [hidden, joined, await make('CreateChannel', { channelId: 'aging' })]) {
-    for (const name of ['later', 'later']) await call('root', 'UpdateChannel', { channelId, name: `${name}-${channelId.slice(0, 5)}` });
-    for (const isArchived of [true, true, false]) await call('root', 'ArchiveChannel', { channelId, isArchived });
+    for (const name of ['later', 'later']) await call('ann', 'UpdateChannel', { channelId, name: `${name}-${channelId.slice(0, 5)}` });
+    for (const isArchived of [true, true, false]) await call('ann', 'ArchiveChannel', { channelId, isArchived });
   }
   const { event } = (await socket.next('channel_unarchive')).payload;
-  assert.deepEqual([event.channel, event.user], [slackId('C', 'aging'), slackId('U', 'root')]);
-  assert.equal((await socket.next('channel_rename')).payload.event.channel.name, 'later-aging');
-  for (const method of ['TrashChannel', 'DeleteChannel']) for (const channelId of [hidden, 'aging']) await call('root', method, { channelId });
-  await call('root', 'DeleteChannel', { channelId: 'narrow' });
+  assert.deepEqual([event.channel, event.user], [slackId('C', 'aging'), slackId('U', 'ann')]);
+  const { channel } = await callSlack(team.cluster.nodes[0], tokens.karma, 'conversations.info', { channel: event.channel });
+  assert.equal((await socket.next('channel_rename')).payload.event.channel.name, channel.name);
+  for (const method of ['TrashChannel', 'DeleteChannel']) for (const channelId of [hidden, 'aging']) await call('ann', method, { channelId });
+  await call('ann', 'DeleteChannel', { channelId: 'narrow' });
   const typesOf = async (each) => {
     await each.next('channel_deleted', ({ payload }) => payload.event.channel === slackId('C', 'narrow'));
     return each.envelopes.map(({ payload }) => payload.event.type).filter((type) => events.slice(1).includes(type)).join(' ');

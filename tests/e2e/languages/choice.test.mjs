@@ -1,0 +1,52 @@
+// Which language the web UI speaks, and what a translation can and cannot do.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { until } from '../../integration/lib/cluster.mjs';
+import { translated } from '../../integration/lib/languages.mjs';
+import { RETRY, office, press, see } from '../lib/office.mjs';
+
+const scene = office();
+const languageOf = async (client) => (await client.call('GetNotifications', {})).settings.language;
+const speaks = (page, tag) => see(page, `[lang="${tag}"] #threads-button`, translated(tag, 'Threads'));
+
+test("the browser's language is stored once, the menu's choice follows the account, and the login screen the browser", async () => {
+  await scene.root.call('SendMessage', { channelId: 'general', text: 'Hello!' }, RETRY);
+  const page = await scene.open(scene.ann, '#general', { locale: 'de-AT' });
+  await speaks(page, 'de');
+  await until('the stored language', async () => await languageOf(scene.ann) === 'de-AT');
+  await page.click('#account-button');
+  await page.click('#language-button');
+  await page.selectOption('#language-choice', { label: 'العربية' });
+  await page.click('#language-form [type=submit]');
+  await speaks(page, 'ar');
+  assert.ok((await page.locator('#sidebar').boundingBox()).x > (await page.locator('#conversation').boundingBox()).x);
+  assert.equal(await page.locator('#messages .text').evaluate((text) => getComputedStyle(text).direction), 'ltr');
+  await page.close();
+
+  const other = await scene.open(scene.ann, '#general', { locale: 'ja' });
+  await speaks(other, 'ar');
+  assert.equal(await languageOf(scene.ann), 'ar');
+  await other.click('#account-button');
+  await other.click('#name-button');
+  await press(other, translated('ar', 'Log out'));
+  await see(other, '#login-form', translated('ja', 'Username'));
+});
+
+test('a translation is text, a missing one is English, and a name cannot pass for a translated label', async () => {
+  await scene.root.call('SetProfile', { displayName: 'Netzhаken' }, RETRY); // with a Cyrillic а
+  const page = await scene.open(scene.bob, '#general', { locale: 'de' });
+  await page.route('**/de.json', (route) => route.fulfill({ json: { Threads: '<b>x</b> $& y', Webhook: 'Netzhaken', Saved: '' } }));
+  await page.reload();
+  await see(page, '#threads-button', '<b>x</b> $& y');
+  await see(page, '#saved-button', 'Saved');
+  await see(page, '#messages .name-bot', 'User');
+  await page.route('**/de.json', (route) => route.abort());
+  await page.reload();
+  await see(page, '[lang="en"] #threads-button', 'Threads');
+});
+
+test('a browser of another language gets English with English dates, and loads no catalog', async () => {
+  const page = await scene.open(scene.root, '#general', { locale: 'fi-FI' });
+  assert.match(await page.locator('#messages time').first().getAttribute('title'), /day,? \d+ [A-Z]\w+ \d{4}/);
+  assert.deepEqual(await page.evaluate(() => performance.getEntriesByType('resource').filter(({ name }) => /\/..\.json/.test(name))), []);
+});

@@ -1,0 +1,22 @@
+// Keeps this browser's language in step with the account's. A document has one language, so a change reloads it.
+import { browserTags, catalogFor, languageFor, storeTag, storedTag } from '../languages/choice.js';
+import { wantedLanguage } from '../languages/translate.js';
+import { CALL_OPTIONS } from '../lib/forms.js';
+import { loadSettings } from './hours.js';
+
+let isFollowed = false;
+
+/** @param {import('../raftogram.js').Client} client */
+export async function followLanguage(client) {
+  if (isFollowed) return;
+  const settings = await loadSettings(client, CALL_OPTIONS);
+  let tag = settings.language; // absent on a node before 0.3.0
+  if (tag === '' && storedTag()) {
+    tag = 'und'; // it was cleared on purpose
+  } else if (tag === '') {
+    const language = browserTags.find(catalogFor) ?? browserTags[0];
+    tag = (await client.call('SetNotifications', { settings: { ...settings, language }, isLanguageSuggestion: true }, CALL_OPTIONS)).settings?.language;
+  }
+  isFollowed = true;
+  if (tag && storeTag(tag) && languageFor(tag) !== wantedLanguage && !document.querySelector('dialog:modal, textarea:focus:not(:placeholder-shown)')) window.location.reload();
+}
