@@ -18,6 +18,15 @@ const KINDS = {
 
 const NO_EXTERNAL_TOKENS = t('API tokens are turned off for people with single sign-on. Whoever runs your servers can allow them with auth.oidc.token_lifetime.');
 
+/** @param {Token} token The node names invites in English. */
+function nameOf({ kind, name }) {
+  if (kind !== 'INVITE') return name;
+  if (name === 'guest') return t('guest|beside a name');
+  const [, isClaim, username] = /^(?:(claim link)|password reset) for (.+)$/.exec(name) ?? [];
+  if (!username) return name;
+  return isClaim ? t('claim link for {username}', { username }) : t('password reset for {username}', { username });
+}
+
 export class TokenList {
   #client;
   #kind;
@@ -57,7 +66,7 @@ export class TokenList {
     const date = Number(token.expiresUnixMs) > 0 ? timeText(token.expiresUnixMs) : '';
     const times = token.name ? `${began} · ${date ? t('expires {date}', { date }) : t('never expires')}`
       : date ? t('Expires {date}', { date }) : t('Never expires');
-    const title = token.name || began;
+    const title = nameOf(token) || began;
     const uses = token.usesLeft ? ` · ${tn('{count} use left', '{count} uses left', token.usesLeft)}` : '';
     const revoke = button(t('Revoke'), () => this.#revoke(token), 'button is-warning');
     revoke.setAttribute('aria-label', t('Revoke: {name}', { name: title }));

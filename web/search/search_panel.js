@@ -13,8 +13,8 @@ import { numberText, t, tParts } from '../languages/translate.js';
 const QUERY_BYTES_MAX = 1024;
 const EXAMPLE = t('release notes|two words to search for');
 const TIPS = [
-  [EXAMPLE, t('both words, in any form')], [`"${EXAMPLE}"`, t('exactly this')], ['deploy*', t('words that begin so')],
-  ['plan -draft', t('without this word')], ['has:file', t('with a file or picture')],
+  [EXAMPLE, t('both words, in any form')], [`"${EXAMPLE}"`, t('exactly this')], [`${t('deploy|the start of a word to search for')}*`, t('words that begin so')],
+  [`${t('plan|a word to search for')} -${t('draft|a word to leave out of a search')}`, t('without this word')], ['has:file', t('with a file or picture')],
   ['from:ann', t('by a person, or {filter}', { filter: 'from:me' })],
   ['in:general', t('in a channel, or {filter}', { filter: 'in:@ann' })],
   ['on:2025-12-31', t('also {before} and {after}|search filters', { before: 'before:', after: 'after:' })],
