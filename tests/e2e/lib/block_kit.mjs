@@ -48,11 +48,11 @@ export const FIELDS = [
 ];
 
 // Resolves to the app's client. next() resolves to ann's next interaction of a type, with its `trigger`.
-export async function addApp({ root, team }, features) {
-  await root.call('CreateBot', { userId: 'desk', displayName: 'Help desk', roles: ['bot'] }, RETRY);
+export async function addApp({ root, team }, features, { displayName = 'Help desk', tokenName = 'app' } = {}) {
+  await root.call('CreateBot', { userId: 'desk', displayName, roles: ['bot'] }, RETRY);
   await root.call('SetCommands', { botId: 'desk', commands: [{ name: 'ticket' }] }, RETRY);
   await root.call('SetAppFeatures', { botId: 'desk', features }, RETRY);
-  const { token } = await root.call('CreateToken', { userId: 'desk', name: 'app' }, RETRY);
+  const { token } = await root.call('CreateToken', { userId: 'desk', name: tokenName }, RETRY);
   const app = team.connect({ getToken: () => token });
   const { channel: { channelId } } = await app.call('OpenDirect', { userIds: ['ann'] }, RETRY);
   let afterSequence = 0;
