@@ -93,7 +93,7 @@ const TOURS = [
     ['mentions', '#suggestions :text("Борис")', fill('#composer-text', '@')],
     ['schedule', '#schedule-dialog', fill('#composer-text', 'Черновик'), '#later-button'],
     ['upload', '#conversation :text("Снимок")', close('schedule'), choosePicture('#attach-input')],
-    ['drafts', '#drafts-list li', at('#c4'), at('#'), '#drafts-button']],
+    ['drafts', '#drafts-list li', at('#c2'), at('#'), '#drafts-button']],
   [['scheduled', '#scheduled-list li', at('#'), '#scheduled-button']],
   [['viewer', '#image-dialog', at('#c1'), '#messages .image-button']],
   [['file', '#file-dialog menu button', at('#c1'), (walk) => at(`#file=${walk.company.fileId}`)(walk)]],
