@@ -33,8 +33,10 @@ static bool is_current_leader(struct dispatch *dispatch)
 {
     struct node_status node;
     node_get_status(dispatch->node, &node);
+    struct store_meta meta;
+    chat_get_meta(dispatch->chat, &meta);
     return node.raft.role == RAFT_LEADER && node.raft.is_ready &&
-           node.applied_index >= node.raft.commit_index;
+           (node.applied_index >= node.raft.commit_index || meta.applied_term == node.raft.term);
 }
 
 /* ---- the node that has the caller ---- */

@@ -126,8 +126,21 @@ static enum node_outcome forward_as_outsider(struct testing *testing, bool is_re
     return forward(testing, "none", "SendMessage", send);
 }
 
+static void set_term(struct testing *testing, uint64_t term)
+{
+    pthread_mutex_lock(&node_status_lock);
+    testing->node.status.raft.term = term;
+    pthread_mutex_unlock(&node_status_lock);
+}
+
 static void test_a_new_leader_that_is_behind_leaves_membership_to_apply(void **state)
 {
+    struct testing *testing = *state;
+    struct store_meta meta;
+    chat_get_meta(testing->dispatch->chat, &meta);
+    set_term(testing, meta.applied_term); /* it is only busy */
+    assert_int_equal(forward_as_outsider(*state, true, 3), NODE_FORBIDDEN);
+    set_term(testing, meta.applied_term + 1);
     assert_int_equal(forward_as_outsider(*state, false, 9), NODE_OK);
     assert_int_equal(forward_as_outsider(*state, true, 3), NODE_OK);
     assert_int_equal(forward_as_outsider(*state, true, 9), NODE_FORBIDDEN);
