@@ -215,7 +215,8 @@ static void explain_preload(const char *api_url)
         stderr, "  Python:  curl -f --create-dirs -o preload/sitecustomize.py %.*ssitecustomize.py",
         size, api_url);
     accounts_say(stderr, "           export PYTHONPATH=\"$PWD/preload\"");
-    accounts_say(stderr, "  Others:  docs/develop/slack.md#pointing-a-program-here");
+    accounts_say(stderr,
+                 "  Others, and a private CA: docs/develop/slack.md#pointing-a-program-here");
 }
 
 static void print_variables(const Raftogram__V1__CreateTokenResponse *response)

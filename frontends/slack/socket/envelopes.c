@@ -102,11 +102,12 @@ static json_t *channel_json(const struct slack_batch *batch, const struct slack_
         return slack_merge(json, json_pack("{s:s, s:s*, s:s*}", "channel", id.text, "user", actor,
                                            "actor_id", actor));
     }
-    return slack_merge(json, json_pack("{s:{s:s, s:b, s:o, s:o, s:I, s:s*}}", "channel", "id",
-                                       id.text, "is_channel", true, "name", slack_name_json(name),
-                                       "name_normalized", slack_name_json(name), "created",
-                                       (json_int_t)(event->entry->timestamp_unix_ms / 1000),
-                                       "creator", is_new ? actor : NULL));
+    return slack_merge(json,
+                       json_pack("{s:{s:s, s:b, s:o, s:o, s:I, s:s*}}", "channel", "id", id.text,
+                                 "is_channel", true, "name", slack_name_json(name),
+                                 "name_normalized", slack_name_json(name), "created",
+                                 (json_int_t)(is_new ? event->entry->timestamp_unix_ms / 1000 : 0),
+                                 "creator", is_new ? actor : NULL));
 }
 
 static json_t *account_json(const struct slack_event *event, json_t *user)

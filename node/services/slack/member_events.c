@@ -173,6 +173,11 @@ int reading_consider_member(struct reading *reading, uint64_t number, uint32_t a
     int rc =
         CHAT_FIND(bot_chat(reading->bot), &memory, &change, slack_member_change_record, number);
     *out = VERDICT_NO_EVENT;
+    if (rc == 0 && change.kind == SLACK_CHANGE_NEW_CHANNEL &&
+        conversation_is_marked(change.stored_id)) {
+        change.kind = SLACK_CHANGE_MOVED; /* out of the trash, which Slack has no event for */
+        change.user_id = bytes_of_text(reading->bot->id);
+    }
     if (rc == 0 && change.kind == SLACK_CHANGE_MOVED &&
         bytes_equal(change.user_id, bytes_of_text(reading->bot->id))) {
         change.kind = SLACK_CHANGE_JOINED;

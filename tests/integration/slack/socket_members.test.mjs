@@ -166,6 +166,10 @@ test('renaming, archiving and deleting a channel are events for the subscribers 
   };
   assert.equal(await typesOf(socket), 'group_rename group_archive group_unarchive channel_rename channel_archive channel_unarchive channel_deleted channel_deleted');
   assert.equal(await typesOf(narrow), 'channel_deleted');
+  const joins = () => socket.envelopes.filter(({ payload }) => payload.event.type === 'member_joined_channel' && payload.event.channel === slackId('G', joined)).length;
+  const before = joins();
+  for (const method of ['TrashChannel', 'RestoreChannel']) await call('ann', method, { channelId: joined });
+  await until('its return', () => joins() > before);
 });
 
 test('a command goes to a live socket once, holds up no later one, and can be answered late', async (t) => {
