@@ -84,9 +84,9 @@ async function keepDocument(cache, response) {
   }
   const tag = tagOf((await keptCatalogs(cache)).at(-1));
   const catalog = fresh.version && tag !== 'en' && kept?.version !== fresh.version ? [`${ROOT}${fresh.version}/${tag}.json`] : [];
-  await Promise.all([...fresh.files, ...catalog].map((url) => renew(cache, url)));
+  if ((await Promise.all([...catalog, ...fresh.files].map((url) => renew(cache, url))))[0]?.status === 404) catalog.pop(); // an older release
   if (kept && kept.version !== fresh.version) await keepWithNamed(cache, new Set(fresh.files), (url) => renew(cache, url));
-  const isKept = await hasAll(cache, fresh.files) && await cache.put(ROOT, response).then(() => true, () => false);
+  const isKept = await hasAll(cache, [...fresh.files, ...catalog]) && await cache.put(ROOT, response).then(() => true, () => false);
   if (isKept) await Promise.all([cache.delete(DOUBT), cache.delete(OUTDATED)]);
   else await markInDoubt(cache);
   return kept && (kept.version !== fresh.version || kept.sources !== fresh.sources) ? 'changed' : '';

@@ -22,9 +22,10 @@ export function formsByCount(tag) {
 /** @type {(tag: string, catalog: Catalog, sources: Map<string, import('./extract.mjs').Source>) => string[]} */
 export function findProblems(tag, catalog, sources) {
   const counted = formsByCount(tag);
+  const { pluralCategories } = new Intl.PluralRules(tag).resolvedOptions(); // also those for millions, or Weblate's parser shifts them
   return [...sources].flatMap(([key, { one, other }]) => {
     const forms = new Map(formsOf(catalog[key]));
-    const lacking = forms.size === 0 ? [] : [...new Set([...one ? counted : [], 'other'])].filter((form) => !forms.has(form));
+    const lacking = forms.size === 0 ? [] : (one ? pluralCategories : ['other']).filter((form) => !forms.has(form));
     // A form that is for one number may say it in words.
     const differing = [...forms].filter(([form, text]) =>
       placeholdersOf(one && counted.indexOf(form) === counted.lastIndexOf(form) ? `${text}{count}` : text) !== placeholdersOf(other));

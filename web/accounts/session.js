@@ -44,6 +44,7 @@ export function loadSession() {
  * @returns {boolean} false if storage is full or forbidden
  */
 export function saveSession({ token, userId, expiresUnixMs, replacedByUnixMs, renewAtUnixMs, isRenewed, previous, dismissedAddress, offeredEmail }) {
+  if (loadSession()?.userId !== userId) storeTag('');
   try {
     localStorage.setItem(KEY, JSON.stringify({ token, userId, expiresUnixMs, replacedByUnixMs, renewAtUnixMs, isRenewed, previous, dismissedAddress, offeredEmail }));
     return true;

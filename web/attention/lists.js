@@ -263,7 +263,7 @@ const saved = {
       const cached = cachedMessage(attention, cache, channelId, sequence);
       isStale ||= cached.isStale;
       const remove = () => actions.submit('save', key, { value: '' });
-      items.push({ key, hit: await cached.value, note: '', action: [t('Remove'), remove] });
+      items.push({ key, hit: await cached.value, note: '', action: [t('Remove|from the saved messages'), remove] });
     }
     return { items, hasMore: keys.length > limit, isStale };
   },

@@ -83,7 +83,7 @@ export class ChannelSettings {
   #before = field('settings-before', t('Sent before'), t('leave it empty to remove all'), { type: 'datetime-local' }); // not translated: an id
   #purging = make('form', { class: 'settings-part' },
     make('h3', {}, t('Remove messages now')), this.#before,
-    make('menu', {}, make('li', {}, make('button', { type: 'submit', class: 'button' }, t('Remove…')))));
+    make('menu', {}, make('li', {}, make('button', { type: 'submit', class: 'button' }, t('Remove…|messages, for good')))));
 
   #ending = make('form', { class: 'settings-part' },
     make('h3', {}, t('Delete the channel')),
@@ -212,7 +212,7 @@ export class ChannelSettings {
     const isAgreed = await confirmed({
       title: purgeTitle(await this.#scanUpTo(upToSequence)),
       text: t('They are removed from {channel} for everybody, with their reactions and files, and do not come back.', { channel: name || channelId }),
-      action: t('Remove'),
+      action: t('Remove|messages, for good'),
     });
     if (!isAgreed) return;
     await this.#call('PurgeChannel', { channelId, upToSequence: String(upToSequence) });

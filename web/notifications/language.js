@@ -4,6 +4,8 @@ import { wantedLanguage } from '../languages/translate.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { loadSettings } from './hours.js';
 
+export const ONLY_HERE = '-x-local'; // ends a stored choice that the cluster was too old to take
+
 let isFollowed = false;
 
 /** @param {import('../raftogram.js').Client} client */
@@ -11,10 +13,11 @@ export async function followLanguage(client) {
   if (isFollowed) return;
   const settings = await loadSettings(client, CALL_OPTIONS);
   let tag = settings.language; // absent on a node before 0.3.0
-  if (tag === '' && storedTag()) {
+  const stored = storedTag();
+  if (tag === '' && stored && !stored.endsWith(ONLY_HERE)) {
     tag = 'und'; // it was cleared on purpose
   } else if (tag === '') {
-    const language = browserTags.find(catalogFor) ?? browserTags[0];
+    const language = stored.replace(ONLY_HERE, '') || browserTags.find(catalogFor) || browserTags[0];
     tag = (await client.call('SetNotifications', { settings: { ...settings, language }, isLanguageSuggestion: true }, CALL_OPTIONS)).settings?.language;
   }
   isFollowed = true;

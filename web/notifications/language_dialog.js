@@ -5,9 +5,22 @@ import { catalogUrl, language, t } from '../languages/translate.js';
 import { openDialog } from '../lib/dialog.js';
 import { make } from '../lib/dom.js';
 import { download } from '../lib/download.js';
+import { isTooOld } from '../lib/errors.js';
 import { CALL_OPTIONS, field, form, select } from '../lib/forms.js';
 import { withNote } from '../lib/on_demand.js';
 import { loadSettings } from './hours.js';
+import { ONLY_HERE } from './language.js';
+
+/** @type {(client: import('../raftogram.js').Client, tag: string) => Promise<boolean>} False during an upgrade. */
+async function storeInAccount(client, tag) {
+  try {
+    const settings = { ...await loadSettings(client, CALL_OPTIONS), language: tag };
+    return (await client.call('SetNotifications', { settings }, CALL_OPTIONS)).settings?.language !== undefined;
+  } catch (/** @type {any} */ error) {
+    if (isTooOld(error)) return false;
+    throw error;
+  }
+}
 
 /** @type {(client: import('../raftogram.js').Client, hasAccount: boolean) => void} */
 export function openLanguageDialog(client, hasAccount) {
@@ -16,11 +29,8 @@ export function openLanguageDialog(client, hasAccount) {
   choice.value = language;
   async function action() {
     const tag = choice.value;
-    if (hasAccount) {
-      const { settings } = await client.call('SetNotifications', { settings: { ...await loadSettings(client, CALL_OPTIONS), language: tag } }, CALL_OPTIONS);
-      if (settings?.language === undefined) throw new Error(t('this works once the server is upgraded'));
-    }
-    if (!storeTag(tag)) throw new Error(t('This browser does not let the site store the language. Allow site data and try again.'));
+    const isShared = hasAccount && await storeInAccount(client, tag);
+    if (!storeTag(isShared ? tag : tag + ONLY_HERE)) throw new Error(t('This browser does not let the site store the language. Allow site data and try again.'));
     if (tag !== 'en') await withNote(download(catalogUrl(tag)));
     if (dialog.open) window.location.reload();
   }

@@ -138,15 +138,17 @@ static Raftogram__V1__NotificationSettings requested_settings(const struct work 
     return request->settings != NULL ? *request->settings : none;
 }
 
-/* The command is committed, so a node that cannot catch up still responds with success. */
+/* The command is committed, so a node that cannot catch up still responds with success. Only the
+ * result of a suggestion is then unknown, and the call can be repeated. */
 static void respond_set(struct catch_up *catch_up, const struct dispatch_status *status)
 {
     struct work *work = CONTAINER_OF(catch_up, struct work, catch_up);
     const Raftogram__V1__SetNotificationsRequest *request = (const void *)work->call->request;
     const bool is_current = status != NULL && status->code == DISPATCH_OK;
-    if (is_current && request->is_language_suggestion) {
+    if (request->is_language_suggestion) {
         buf_reset(&work->command);
-        get_read(work);
+        work->request.outcome = is_current ? NODE_OK : NODE_OVERLOADED;
+        (is_current ? get_read : work_finish_with_outcome)(work);
         return;
     }
     Raftogram__V1__NotificationSettings settings = requested_settings(work);

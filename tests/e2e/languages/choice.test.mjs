@@ -3,21 +3,25 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
 import { translated } from '../../integration/lib/languages.mjs';
-import { RETRY, office, press, see } from '../lib/office.mjs';
+import { RETRY, office, interceptCalls, press, see } from '../lib/office.mjs';
 
 const scene = office();
 const languageOf = async (client) => (await client.call('GetNotifications', {})).settings.language;
 const speaks = (page, tag) => see(page, `[lang="${tag}"] #threads-button`, translated(tag, 'Threads'));
+
+async function choose(page, label) {
+  await page.click('#account-button');
+  await page.click('#language-button');
+  await page.selectOption('#language-choice', { label });
+  await page.click('#language-form [type=submit]');
+}
 
 test("the browser's language is stored once, the menu's choice follows the account, and the login screen the browser", async () => {
   await scene.root.call('SendMessage', { channelId: 'general', text: 'Hello!' }, RETRY);
   const page = await scene.open(scene.ann, '#general', { locale: 'de-AT' });
   await speaks(page, 'de');
   await until('the stored language', async () => await languageOf(scene.ann) === 'de-AT');
-  await page.click('#account-button');
-  await page.click('#language-button');
-  await page.selectOption('#language-choice', { label: 'العربية' });
-  await page.click('#language-form [type=submit]');
+  await choose(page, 'العربية');
   await speaks(page, 'ar');
   assert.ok((await page.locator('#sidebar').boundingBox()).x > (await page.locator('#conversation').boundingBox()).x);
   assert.equal(await page.locator('#messages .text').evaluate((text) => getComputedStyle(text).direction), 'ltr');
@@ -49,4 +53,21 @@ test('a browser of another language gets English with English dates, and loads n
   const page = await scene.open(scene.root, '#general', { locale: 'fi-FI' });
   assert.match(await page.locator('#messages time').first().getAttribute('title'), /day,? \d+ [A-Z]\w+ \d{4}/);
   assert.deepEqual(await page.evaluate(() => performance.getEntriesByType('resource').filter(({ name }) => /\/..\.json/.test(name))), []);
+});
+
+test('a choice that the cluster is too old for holds in this browser, and reaches the account later', async () => {
+  const cyd = await scene.team.register((await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code, 'cyd');
+  const page = await scene.open(cyd, '', { locale: 'de' });
+  await page.waitForFunction(() => localStorage.getItem('raftogram.language'));
+  await cyd.call('SetNotifications', { settings: { language: 'und' } }, RETRY);
+  let isOld = true;
+  await interceptCalls(page, ({ id, method }, socket) => isOld && method === 'SetNotifications' &&
+    !socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { code: 14, message: 'old', data: { reason: 'MEMBER_TOO_OLD' } } })));
+  await speaks(page, 'de');
+  await choose(page, 'Français');
+  await speaks(page, 'fr');
+  assert.equal(await languageOf(cyd), '');
+  isOld = false;
+  await page.reload();
+  await until('the stored language', async () => await languageOf(cyd) === 'fr');
 });

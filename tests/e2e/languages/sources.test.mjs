@@ -25,6 +25,6 @@ test('a translation must have the placeholders and the plural forms', () => {
   const count = (tag, catalog) => findProblems(tag, catalog, sources).length;
   assert.equal(count('de', { a: '', b: { one: 'eine Datei', other: '{count} Dateien' } }), 0);
   assert.equal(count('de', { a: 'Hallo {Name}' }), 1);
-  assert.equal(count('fr', { b: { one: 'un fichier', other: '{count} fichiers' } }), 1); // also for 0
+  assert.equal(count('fr', { b: { one: 'un fichier', many: '{count} de fichiers', other: '{count} fichiers' } }), 1); // also for 0
   assert.equal(count('pl', { b: { one: 'plik', other: '{count} pliku' } }), 2);
 });

@@ -60,7 +60,7 @@ test('init sets the language of mail and of search, and an added node inherits t
   const init = (tag, code) => ctl(['init', '-language', tag, dir(tag), 'n1=127.0.0.1'], { code });
   await Promise.all([init('de-DE'), init('ja')]);
   await ctl(['init', '-add-node', dir('de-DE'), 'n2=127.0.0.2']);
-  const linesOf = (tag, node) => readFileSync(join(dir(tag), node, 'config.yaml'), 'utf8').match(/language.*/g).sort();
+  const linesOf = (tag, node) => readFileSync(join(dir(tag), node, 'raftogram.yaml'), 'utf8').match(/language.*/g).sort();
   assert.deepEqual(linesOf('de-DE', 'n2'), ['language: de', 'languages: [german, english]']);
   assert.deepEqual(linesOf('ja', 'n1'), ['language: ja']);
   assert.match((await init('german', 2)).stderr, /one of en, .*de/);
