@@ -107,7 +107,7 @@ export class Unreached extends CommandLookUps {
   async account(word) {
     const userIds = distinct(idsIn(word)).filter((id) => /^[a-z][\w-]{0,31}$/.test(id));
     const known = directory.account(userIds[0]);
-    if (known) return known;
+    if (known && !known.isErased) return known;
     const users = await this.#users(userIds);
     return userIds.map((id) => users.get(id)).find((user) => user && !user.isErased);
   }
