@@ -185,6 +185,18 @@ void mail_add_context(struct mail *mail, struct bytes author, struct bytes text)
     add_markup(mail, "\r\n\r\n", "</i></p>\r\n");
 }
 
+/* A Latin name in a leading mention must not turn an Arabic or Hebrew sentence around. */
+static const char *direction_of(const struct mail *mail, struct bytes text)
+{
+    const uint8_t *data = text.data;
+    for (size_t i = 0; mail->language->is_right_to_left && i < text.size && data[0] == '@'; i++) {
+        if (data[i] >= 0xd7 && data[i] <= 0xdb) {
+            return "rtl";
+        }
+    }
+    return "auto";
+}
+
 /* The bar keeps a text from passing for the next author's line. */
 void mail_add_quote(struct mail *mail, struct bytes author, const char *when, struct bytes text)
 {
@@ -196,9 +208,9 @@ void mail_add_quote(struct mail *mail, struct bytes author, const char *when, st
     append_escaped(&mail->html, bytes_of_text(when));
     const char *side = mail->language->is_right_to_left ? "right" : "left";
     buf_printf(&mail->html,
-               "</small></div><div dir=\"auto\" style=\"margin:0 0 12px;padding-%s:10px;"
+               "</small></div><div dir=\"%s\" style=\"margin:0 0 12px;padding-%s:10px;"
                "border-%s:3px solid #d1d9e0;white-space:pre-wrap\">",
-               side, side);
+               direction_of(mail, text), side, side);
     add_quoted_lines(mail, text);
     add_markup(mail, "\r\n\r\n", "</div>\r\n");
 }

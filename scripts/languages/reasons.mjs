@@ -41,4 +41,10 @@ export const REASONS = {
   USER_NOT_FOUND: 'there is no such account',
   VIEW_CHANGED: 'the app has changed this form in the meantime',
   VIEW_NOT_FOUND: 'this form is closed or has expired',
+  // The errors of single sign-on have no reasons, so their words are the key.
+  ...Object.fromEntries([
+    'The login has expired, or the browser did not keep its cookie. Log in again.',
+    'This browser did not start this login, or it has expired. Log in again.',
+    'The identity provider cannot be reached. Try again later.',
+  ].map((text) => [text, text])),
 };

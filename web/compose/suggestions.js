@@ -171,7 +171,7 @@ export class Suggestions {
     this.#list.replaceChildren(...this.#items.map(({ text, takes, note, emoji, botId, choose }, i) =>
       make('li', { id: `suggestion-${i}`, role: 'option', 'aria-selected': String(i === this.#chosen) },
         isPerson(text) ? avatar(text) : make('span', { class: 'suggestion-sign', 'aria-hidden': 'true' }, ...choose ? [icon('shortcut')] : withCustomEmoji(emoji ?? sign)),
-        isPerson(text) ? nameElement(text) : make('bdi', {}, text, takes ? make('i', {}, ` ${takes}`) : null),
+        isPerson(text) ? nameElement(text) : make('bdi', {}, text, takes ? make('i', {}, ' ', make('bdi', {}, takes)) : null),
         note ? make('bdi', { class: 'suggestion-note' }, note) : null,
         botId ? make('span', { class: 'suggestion-bot' }, nameElement(botId)) : null)));
     if (this.#list.hidden) this.#field.removeAttribute('aria-activedescendant');

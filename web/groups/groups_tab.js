@@ -10,7 +10,7 @@ import { PagedList } from '../lib/paged_list.js';
 import { PeoplePicker } from '../people/people_picker.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { held } from '../lib/held_calls.js';
-import { t, tn } from '../languages/translate.js';
+import { isolate, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Methods['SetGroup'][1]['group']} Group */
@@ -95,7 +95,7 @@ export function groupsTab({ client }, show) {
   const rowOf = (group) => {
     const choice = button('', () => edit(group), 'row-button');
     choice.append(make('span', { class: 'avatar is-group' }, icon('people')), make('span', { class: 'row-text' },
-      make('b', { dir: 'auto' }, withoutControls(group.name) || group.groupId), ' ', make('small', {}, `@${group.groupId} · ${tn('{count} member', '{count} members', group.memberIds.length)}`)));
+      make('b', { dir: 'auto' }, withoutControls(group.name) || group.groupId), ' ', make('small', {}, `${isolate(`@${group.groupId}`)} · ${tn('{count} member', '{count} members', group.memberIds.length)}`)));
     return make('li', { 'data-key': group.groupId }, choice);
   };
   const list = new PagedList({

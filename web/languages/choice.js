@@ -4,7 +4,7 @@ import { LANGUAGES } from './shipped.js';
 const LANGUAGE_KEY = 'raftogram.language';
 
 /** @param {string} tag */
-export const baseOf = (tag) => tag.split('-')[0].toLowerCase();
+const baseOf = (tag) => tag.split('-')[0].toLowerCase();
 
 /** @param {string} tag */
 export const catalogFor = (tag) =>

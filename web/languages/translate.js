@@ -1,6 +1,6 @@
 // Texts in the reader's language (docs/design/languages.md). Modules that import this run once the catalog is there.
 // ./do generate extracts the texts, so each is one literal in single quotes. "Archive|verb" adds a context.
-import { baseOf, languageFor, storedTag } from './choice.js';
+import { languageFor, storedTag } from './choice.js';
 import { RIGHT_TO_LEFT } from './shipped.js';
 
 /** @typedef {Record<string, string | number | undefined>} Values */
@@ -30,14 +30,17 @@ export const isRightToLeft = RIGHT_TO_LEFT.includes(language);
 
 const { locale: own, hourCycle } = new Intl.DateTimeFormat(undefined, { hour: 'numeric' }).resolvedOptions(); // not translated: the browser's
 
-/** For dates and numbers: the language, with the browser's region and its 12 or 24 hours. */
-export const locale = baseOf(own) === baseOf(language) ? own : `${new Intl.Locale(language, { region: new Intl.Locale(own).maximize().region, hourCycle })}`;
+/** For dates and numbers: the language, with the browser's region and its 12 or 24 hours, and the catalogs' digits. */
+export const locale = `${new Intl.Locale(language, { region: new Intl.Locale(own).maximize().region, hourCycle, numberingSystem: 'latn' })}`;
 
 const numbers = new Intl.NumberFormat(locale);
 const plurals = new Intl.PluralRules(language);
 
 /** @type {(number: number) => string} */
 export const numberText = (number) => numbers.format(number);
+
+/** @type {(text: string) => string} In a right-to-left language, keeps a name or an id in its own direction. */
+export const isolate = (text) => (isRightToLeft ? `\u2068${text}\u2069` : text);
 
 /** @type {(text: string, values?: PartValues, key?: string, form?: string) => (string | Node)[]} For a text with elements. */
 export function tParts(text, values = {}, key = text, form = 'other') {
@@ -46,7 +49,7 @@ export function tParts(text, values = {}, key = text, form = 'other') {
   return pattern.split(/\{(\w+)\}/).map((piece, i) => {
     const value = i % 2 ? values[piece] : piece;
     if (typeof value === 'object') return value;
-    return i % 2 && isRightToLeft ? `\u2068${value}\u2069` : `${value}`;
+    return i % 2 ? isolate(`${value}`) : piece;
   }).filter(Boolean);
 }
 

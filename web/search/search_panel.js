@@ -36,7 +36,7 @@ export class SearchPanel {
   #filters = [this.#scope, this.#since, this.#until];
   #form = make('div', { class: 'search-form', id: 'search-filters', hidden: '' },
     labelled(t('Where'), this.#scope), labelled(t('Since'), this.#since), labelled(t('Until'), this.#until),
-    make('dl', { class: 'search-tips' }, ...TIPS.flatMap(([typed, meaning]) => [make('dt', { dir: 'ltr' }, typed), make('dd', {}, meaning)])));
+    make('dl', { class: 'search-tips' }, ...TIPS.flatMap(([typed, meaning]) => [make('dt', { dir: 'auto' }, typed), make('dd', {}, meaning)])));
 
   #fold = make('button', { type: 'button', class: 'text-button', id: 'search-fold', 'aria-controls': 'search-filters', 'aria-expanded': 'false' });
   #status = make('p', { class: 'panel-status', id: 'search-status', role: 'status' });
