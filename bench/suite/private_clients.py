@@ -93,6 +93,7 @@ class Socket(asyncio.Protocol):
         self.ids = itertools.count(1)
         self.on_page: Callable[[bytes], None] = lambda _: None
         self.on_presence: Callable[[Result], None] = lambda _: None
+        self.on_lost: Callable[[], None] = lambda: None
         self.received_bytes = 0
         self.replied_at = 0.0  # time.perf_counter() of the last reply, before it was parsed
         self.trouble = ""  # why the connection or a subscription has ended
@@ -106,6 +107,7 @@ class Socket(asyncio.Protocol):
         for future in waiting:
             if not future.done():
                 future.set_exception(Failure(self.trouble))
+        self.on_lost()
 
     def data_received(self, data: bytes) -> None:
         self.received_bytes += len(data)
@@ -185,10 +187,10 @@ class Resuming(ssl.SSLContext):
         return super().wrap_bio(*arguments, **{**options, "session": SESSION.get()})
 
 
-async def connect(address: str, token: str, tls: ssl.SSLContext | None = None) -> Socket:
+async def connect(address: str, token: str, tls: ssl.SSLContext | None = None, source: str = "") -> Socket:
     host, _, port = address.rpartition(":")
     _, socket = await asyncio.get_running_loop().create_connection(Socket, host, int(port), ssl=tls,
-                                                                   local_addr=(next(SOURCES), 0))
+                                                                   local_addr=(source or next(SOURCES), 0))
     socket.transport.write(
         f"GET /ws HTTP/1.1\r\nhost: {HOST}\r\nupgrade: websocket\r\nconnection: upgrade\r\n"
         f"sec-websocket-version: 13\r\nsec-websocket-key: {base64.b64encode(secrets.token_bytes(16)).decode()}\r\n"

@@ -1,0 +1,239 @@
+"""The section `company`: everything at once, on three nodes as `init` configures them."""
+
+import argparse
+import asyncio
+import collections
+import contextlib
+import math
+import multiprocessing
+import pathlib
+import random
+import resource
+import signal
+import time
+from collections.abc import Callable
+from multiprocessing.connection import Connection
+
+import goals
+import private_clients
+import search
+from backups import CLUSTER
+from clusters import NODES, Failure
+from company_people import EVERYONE, STORED, Company, Event, Log
+from connection_clients import Result
+from deployed import Initialized
+from goals import SETTLE_SECONDS, Comparison
+from plain_clients import Service, running
+from private_channels import user_id
+from private_clients import for_each
+from zipf_text import ZipfText
+
+PEOPLE = 10_000
+QUICK_PEOPLE = 200
+# How many channels of a kind each person is in, their members, and the kind's share of a person's visits.
+CHANNELS = {"department": (1, 250, 0.1), "project": (6, 50, 0.3), "team": (1, 10, 0.4), "pair": (2, 2, 0.2)}
+EVERY_SECONDS = {"send": 300, "react": 600, "switch": 120, "poll": 30, "search": 1800, "photo": 7200, "reconnect": 1800}
+PHASE_SECONDS = {"steady": 40, "backup": 10, "kill": 20}
+FLAT = 1.3
+
+Phases = dict[str, tuple[float, float]]  # from and to, in seconds from the beginning
+
+
+def add_arguments(parser: argparse.ArgumentParser) -> None:
+    group = parser.add_argument_group("the section company")
+    group.add_argument("--company-people", type=int, metavar="N", help=f"to compare with a tenth of them ({PEOPLE})")
+
+
+async def populate(company: Company, token: str, people: int) -> None:
+    """API tokens spare the password hashes."""
+    cluster, chance = company.service.cluster, random.Random(1)
+    address = cluster.http_address(company.service.leader)
+    admin = await private_clients.connect(address, token, cluster.tls)
+
+    async def hire(person: int) -> None:
+        await admin.call("CreateBot", {"userId": user_id(person), "roles": ["member"]})
+        company.tokens[person] = (await admin.call("CreateToken", {"userId": user_id(person)}))["token"]
+
+    async def create(group: tuple[str, list[int], float]) -> None:
+        channel, members, share = group
+        if channel.startswith(("team", "pair")):
+            request = {"name": channel, "memberIds": [*map(user_id, members)]}
+            channel = (await admin.call("CreatePrivateChannel", request))["channel"]["channelId"]
+            await admin.call("RemoveChannelMember", {"channelId": channel, "userId": "bench"})
+        else:
+            await admin.call("CreateChannel", {"channelId": channel})
+            for person in members:
+                company.public[person].append(channel)
+        for person in members:
+            company.attention[person][channel] = share
+
+    groups = [(EVERYONE, list(range(people)), 0.0)]
+    for kind, (count, size, share) in CHANNELS.items():
+        for number in range(count):
+            order = chance.sample(range(people), people)
+            groups += [(f"{kind}{number}-{at}", order[at:at + size], share / count) for at in range(0, people, size)]
+    await for_each(range(people), hire)
+    await for_each(groups, create)
+    admin.transport.abort()
+
+
+def schedule(people: int, phases: Phases) -> list[Event]:
+    chance = random.Random(2)
+    events = [(chance.uniform(begin, end), chance.randrange(people), action)
+              for begin, end in phases.values() for action, every in EVERY_SECONDS.items()
+              for _ in range(round(people * (end - begin) / every))]
+    return sorted([*events, (sum(phases["backup"]) / 2, 0, "announce")])
+
+
+def collect(pipes: list[Connection]) -> list[Log]:
+    try:
+        return [pipe.recv() for pipe in pipes]
+    except EOFError as error:
+        raise Failure("a client process has failed") from error
+
+
+def release(pipes: list[Connection]) -> float:
+    now = time.monotonic()
+    for pipe in pipes:
+        pipe.send(now)
+    return now
+
+
+def usage(service: Service, clients: list[int], until: float, action: Callable[[], object] = lambda: None) -> Result:
+    """CPU time in % of a core from now on, with that of threads that end, and memory at the end."""
+    def cpu_seconds(pids: list[int]) -> list[float]:
+        return [time.clock_gettime(~pid << 3 | 2) for pid in pids]  # as clock_getcpuclockid()
+
+    nodes = [process.pid for process in service.cluster.processes if process.poll() is None]
+    begin, before = time.monotonic(), cpu_seconds(nodes + clients)
+    action()
+    action_seconds = time.monotonic() - begin
+    time.sleep(max(0, until - time.monotonic()))
+    cpu = [100 * (new - old) / (time.monotonic() - begin)
+           for old, new in zip(before, cpu_seconds(nodes + clients), strict=True)]
+    # Unlike smaps, this file does not stop the node.
+    statuses = [pathlib.Path(f"/proc/{pid}/status").read_text() for pid in nodes]
+    anonymous, peak = ([int(each.split(key)[1].split()[0]) / 1024 for each in statuses]
+                       for key in ("RssAnon:", "VmHWM:"))
+    return {"cpu": sum(cpu[:len(nodes)]), "nodeCpu": max(cpu[:len(nodes)]), "clientCpu": sum(cpu[len(nodes):]),
+            "memory": sum(anonymous), "peakRss": max(peak), "actionSeconds": action_seconds}
+
+
+def check(logs: list[Log]) -> None:
+    """The people have checked that each visit's sequences have no gap or repeat."""
+    failures = [failure for log in logs for failure in log.failures]
+    sent = {(channel, sequence): (text, done) for log in logs for channel, sequence, text, _, done in log.sends}
+    if len(sent) != sum(len(log.sends) for log in logs):
+        failures.append("two sends got the same sequence")
+    for log in logs:
+        failures += [f"{channel}: {sequence} is not what was acknowledged" for channel, sequence, text, _ in
+                     log.deliveries if sent.get((channel, sequence), [None])[0] != text]
+        failures += [f"{visit} missed a message" for visit in log.visits
+                     if sent.get((visit.channel, visit.last + 1), ("", math.inf))[1] < visit.left_at]
+    if failures:
+        raise Failure(f"{len(failures)} failures: {'; '.join(failures[:3])}")
+
+
+def latencies(logs: list[Log], begin: float, end: float) -> Result:
+    """Of what was due between these times, in ms. Reactions and messages with a photo count as sends."""
+    due_at = {(channel, sequence): due for log in logs for channel, sequence, _, due, _ in log.sends}
+    found = collections.defaultdict(list)
+    for log in logs:
+        for what, due, done in [*log.timings, *(("ack", due, done) for *_, due, done in log.sends),
+                                *(("delivery", due_at[each[:2]], each[3]) for each in log.deliveries)]:
+            if begin <= due < end:
+                found[what].append((done - due) * 1000)
+    result: Result = {}
+    for what, values in found.items():
+        values.sort()
+        result |= {f"{what}Count": len(values), f"{what}P50": values[len(values) // 2],
+                   f"{what}P99": values[math.ceil(len(values) * 0.99) - 1], f"{what}Max": values[-1]}
+    return result
+
+
+class Section(goals.Section):
+    def day(self, people: int, text: ZipfText, say: Callable[[str], None]) -> Result:
+        phases: Phases = {}
+        end = 0.0
+        for name, seconds in PHASE_SECONDS.items():
+            phases[name] = (end, end := end + seconds / (10 if self.arguments.quick else 1))
+        cluster = Initialized(self.folder, self.daemon, str(people))
+        assert cluster.tls is not None
+        cluster.tls.set_ecdh_curve("prime256v1")  # see attention.py
+        with running(cluster, self.arguments.keep) as service, contextlib.ExitStack() as stack:
+            token, _ = service.register_admin((cluster.work_dir(0) / "setup-code").read_text().strip())
+            service.await_flush(token)
+            result: Result = {"people": people, "empty": usage(service, [], time.monotonic() + SETTLE_SECONDS)}
+            company, events = Company(service, text), schedule(people, phases)
+            asyncio.run(populate(company, token, people))
+            pipes, clients = [], []
+            for node in range(NODES):  # so that those who reconnect after the kill do not hold up the others
+                ours, theirs = multiprocessing.Pipe()
+                process = multiprocessing.get_context("fork").Process(target=company.run_process,
+                                                                      args=(node, events, theirs))
+                process.start()
+                stack.callback(process.kill)
+                theirs.close()
+                pipes.append(ours)
+                clients.append(process.pid or 0)
+            collect(pipes)
+            search.await_index(service, token, people * STORED)
+            release(pipes)
+            collect(pipes)
+            service.await_flush(token)
+
+            def back_up() -> None:
+                with contextlib.closing(service.client(token)) as client:
+                    client.call("TakeBackup", {}, CLUSTER)
+
+            say(f"company: {people:,} people are online")
+            begin = release(pipes)
+            result["steady"] = usage(service, clients, begin + phases["steady"][1])
+            result["backup"] = usage(service, clients, begin + phases["backup"][1], back_up)
+            time.sleep(0.5)  # so that the calls in flight at the kill belong to its phase
+            leader = cluster.await_leader()
+            cluster.signal_node(leader, signal.SIGKILL)
+            cluster.await_end(leader)
+            result["kill"] = usage(service, clients, begin + phases["kill"][1])
+            collect(pipes)
+            release(pipes)
+            logs = collect(pipes)
+        check(logs)
+        for name, (first, last) in phases.items():
+            result[name] |= latencies(logs, begin + first, begin + last)
+        return {**result, "retries": collections.Counter(each for log in logs for each in log.retries)}
+
+    def run(self, say: Callable[[str], None]) -> Result:
+        files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+        resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
+        people = max(QUICK_PEOPLE, self.arguments.company_people or (0 if self.arguments.quick else PEOPLE))
+        text = ZipfText()
+        return {"people": people, **goals.run_rows("company", {"day": lambda: [
+            {"whole": self.day(people, text, say), "tenth": self.day(people // 10, text, say)}]}, say)}
+
+
+def line(phase: str, text: str, key: str) -> Comparison:
+    """A tiny company may have no such event in a phase."""
+    return Comparison("day", f"{phase}: {text}", lambda run: (
+        run["tenth"][phase].get(key, math.nan), run["whole"][phase].get(key, math.nan)), None, 1)
+
+
+def per_person(text: str, key: str, scale: int, is_net: bool) -> Comparison:
+    def cost(day: Result) -> float:
+        return float(scale * (day["steady"][key] - is_net * day["empty"][key]) / day["people"])
+
+    return Comparison("day", f"per person{', net of empty' * is_net}: {text}",
+                      lambda run: (cost(run["tenth"]), cost(run["whole"])), FLAT, 1)
+
+
+USAGE = {"cpu": "all nodes, % of a core", "memory": "their anonymous memory, MiB"}
+EACH_PHASE = {"ackCount": "sends", "ackP50": "a send, p50 ms", "ackP99": "a send, p99 ms",
+              "deliveryP99": "a delivery, p99 ms", **USAGE, "peakRss": "a node's highest RSS so far, MiB",
+              "clientCpu": "the clients, % of a core", "lagP99": "the clients' lag, p99 ms"}
+REPORT = goals.Report("company", lambda document: f"{document['people']:,} people, compared to a tenth of them", [
+    *(line("empty", text, key) for key, text in USAGE.items()),
+    *(line(phase, text, key) for phase in PHASE_SECONDS for key, text in EACH_PHASE.items()),
+    line("kill", "the longest time offline, ms", "offlineMax"),
+    *(per_person("CPU time, us a second", "cpu", 10_000, is_net) for is_net in (False, True)),
+    *(per_person("memory, KiB", "memory", 1024, is_net) for is_net in (False, True)),
+])
