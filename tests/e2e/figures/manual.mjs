@@ -40,6 +40,7 @@ const PICTURES = [
   { name: 'use/hours', at: '#general', steps: [...PROFILE, tab('Notifications'), 'text=Notify me only during these hours'],
     crop: ['#account-dialog'], timezoneId: 'Europe/Berlin' },
   { name: 'use/profile', at: '#general', steps: PROFILE, crop: ['#account-dialog'] },
+  { name: 'use/phone-channel', at: '#design', steps: [], viewport: PHONE, hasTouch: true },
   { name: 'use/phone', at: '#general', steps: ['hold=.message:has-text("There is cake")'], viewport: PHONE, hasTouch: true },
   { name: 'admin/people', at: '#general', steps: ADMINISTRATION, crop: ['#admin-dialog'] },
   { name: 'admin/invite', at: '#general', steps: [...ADMINISTRATION, tab('Invite')], crop: ['#admin-dialog'] },
