@@ -26,7 +26,11 @@ LOADS = [("unary sends, 1 in flight", ("write", 1, 1)),
          ("Publish, 256 frames of one message", ("publish", 256, 1)),
          ("Publish, 16 frames of 64", ("publish", 16, 64)),
          ("linearizable reads, 64 in flight", ("read", 64, 1))]
-README_LOADS = LOADS[3:]
+README_TEXT = (
+    "Three nodes without TLS, logins and search take {plain[0]} times as many writes a second as etcd {etcd}, but "
+    "only {init[0]} times with all three, as `init` configures them. They take {plain[1]} times as many as NATS "
+    "JetStream {nats} when it too syncs each write, but are behind it with `init`'s settings ({init[1]}), and behind "
+    "its default of not syncing ({plain[2]}, or {init[2]} with `init`'s).")
 INIT_TEXT = ("`init` turns on TLS, logins and search, and its row sends to a private channel from a slower client. "
              "The other rows and the peers have none of these.")
 
@@ -83,7 +87,7 @@ def wrapped(text):
 def bounds(found: Sequence[float | None], text: Callable[[float], str]) -> str:
     """The lowest and the highest, or one value if they read the same."""
     known = [value for value in found if value is not None]
-    return "-".join(dict.fromkeys([text(min(known)), text(max(known))])) if known else ""
+    return " to ".join(dict.fromkeys([text(min(known)), text(max(known))])) if known else ""
 
 
 def versions(document: Result) -> dict[str, str]:
@@ -251,37 +255,14 @@ class Figures:
                    "p50 at 100 messages a second, ms", "p99, ms"], self.fanout_rows()),
             table(["", "raftogram", "etcd", "NATS"], self.life_rows())])
 
-    def summary(self) -> list[list[float | None]]:
-        """The values of the README's table."""
-        rows = []
-        for _, load in README_LOADS:
-            ours = self.of_load(load, "raftogram")
-            rows.append([middle(ours, "messages"), middle(ours, "latencyUs", "p99"),
-                         *(self.against(load, peer, "messages") for peer in PEERS),
-                         self.against(load, "nats", "latencyUs", "p99")])
-        return [*rows, [self.fanout("raftogram", 0, "deliveries"), self.fanout("raftogram", 0, "deliveryUs", "p99"),
-                        None, None, self.fanout_against("nats", 0, "deliveries"),
-                        self.fanout_against("nats", 0, "deliveryUs", "p99")]]
+    def short(self) -> str:
+        """The README's sentences: the range over the runs of our ratios to the peers, for unary sends."""
+        runs = [Figures({"runs": results}) for results in group(self.document["runs"], "run").values()]
 
-    def short(self):
-        """README's summary: the range over the runs of our rate and p99, and of our ratios to the peers."""
-        runs = [Figures({"runs": results}).summary() for results in group(self.document["runs"], "run").values()]
-        texts = [lambda rate: f"{rate / 1000:,.0f}", lambda us: number(us / 1000),
-                 *[lambda value: number(value, 2)] * 4]
-        names = [*(name for name, _ in README_LOADS), "deliveries to 200 WebSocket subscribers"]
-        rows = [[name, *map(bounds, zip(*of_runs), texts)] for name, *of_runs in zip(names, *runs)]
-        gaps = {name: middle(self.other("gap", "raftogram", signal=name), "gapMs")
-                for name in ("SIGKILL", "SIGTERM")}
-        extent = f"Each cell is the range over {len(runs)} runs." if len(runs) > 1 else "This is one run."
-        return "\n".join([
-            wrapped(f"Three nodes and the client share {self.document['machine']['cores']} cores. {extent} "
-                    "The last four columns divide raftogram's result by the peer's: it is behind with a rate below 1, "
-                    "or a p99 above 1."),
-            table(["workload", "thousands a second", "p99, ms", *(f"rate to {name}" for name in self.peer_names()),
-                   "p99 to NATS, not syncing"], rows),
-            wrapped("Like raftogram, etcd syncs each write. NATS JetStream does not by default, and the NATS of the "
-                    f"last row stores nothing. {INIT_TEXT} Writes pause for {gaps['SIGKILL']:.0f} ms after "
-                    f"the leader is killed, and {gaps['SIGTERM']:.0f} ms when it stops.")])
+        def ratios(work: str) -> list[str]:
+            return [bounds([run.against((work, 256, 1), peer, "messages") for run in runs], number) for peer in PEERS]
+
+        return wrapped(README_TEXT.format(plain=ratios("write"), init=ratios("init-write"), **versions(self.document)))
 
 
 def print_goals(document: Result) -> None:

@@ -60,7 +60,7 @@ Team = Raftogram | Synapse
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     group = parser.add_argument_group("the section synapse, which runs only if --only names it")
-    group.add_argument("--synapse-messages", type=int, default=3000, help="of the history; at least 500")
+    group.add_argument("--synapse-messages", type=int, default=1500, help="of the history; at least 500")
 
 
 def pss_mib(pid: int) -> float:
@@ -189,7 +189,8 @@ class Section(goals.Section):
 
 
 def comparison(key: str) -> goals.Comparison:
-    return goals.Comparison("team", ", ".join(LINES[key]), lambda run: (run["synapse"][key], run["raftogram"][key]), None)
+    return goals.Comparison("team", ", ".join(LINES[key]),
+                            lambda run: (run["synapse"][key], run["raftogram"][key]), None)
 
 
 REPORT = goals.Report("synapse", "{readers} readers and {messages:,} messages; the baseline is Synapse".format_map,
