@@ -3,6 +3,7 @@
 import argparse
 import asyncio
 import collections
+import concurrent.futures
 import contextlib
 import math
 import multiprocessing
@@ -17,7 +18,7 @@ from multiprocessing.connection import Connection
 import goals
 import private_clients
 import search
-from backups import CLUSTER
+from backups import BACKUP_MS_MAX, CLUSTER
 from clusters import NODES, Failure
 from company_people import EVERYONE, STORED, Company, Event, Log
 from connection_clients import Result
@@ -99,15 +100,13 @@ def release(pipes: list[Connection]) -> float:
     return now
 
 
-def usage(service: Service, clients: list[int], until: float, action: Callable[[], object] = lambda: None) -> Result:
+def usage(service: Service, clients: list[int], until: float) -> Result:
     """CPU time in % of a core from now on, with that of threads that end, and memory at the end."""
     def cpu_seconds(pids: list[int]) -> list[float]:
         return [time.clock_gettime(~pid << 3 | 2) for pid in pids]  # as clock_getcpuclockid()
 
     nodes = [process.pid for process in service.cluster.processes if process.poll() is None]
     begin, before = time.monotonic(), cpu_seconds(nodes + clients)
-    action()
-    action_seconds = time.monotonic() - begin
     time.sleep(max(0, until - time.monotonic()))
     cpu = [100 * (new - old) / (time.monotonic() - begin)
            for old, new in zip(before, cpu_seconds(nodes + clients), strict=True)]
@@ -116,10 +115,10 @@ def usage(service: Service, clients: list[int], until: float, action: Callable[[
     anonymous, peak = ([int(each.split(key)[1].split()[0]) / 1024 for each in statuses]
                        for key in ("RssAnon:", "VmHWM:"))
     return {"cpu": sum(cpu[:len(nodes)]), "nodeCpu": max(cpu[:len(nodes)]), "clientCpu": sum(cpu[len(nodes):]),
-            "memory": sum(anonymous), "peakRss": max(peak), "actionSeconds": action_seconds}
+            "memory": sum(anonymous), "peakRss": max(peak)}
 
 
-def check(logs: list[Log]) -> None:
+def check(logs: list[Log]) -> list[str]:
     """The people have checked that each visit's sequences have no gap or repeat."""
     failures = [failure for log in logs for failure in log.failures]
     sent = {(channel, sequence): (text, done) for log in logs for channel, sequence, text, _, done in log.sends}
@@ -130,8 +129,7 @@ def check(logs: list[Log]) -> None:
                      log.deliveries if sent.get((channel, sequence), [None])[0] != text]
         failures += [f"{visit} missed a message" for visit in log.visits
                      if sent.get((visit.channel, visit.last + 1), ("", math.inf))[1] < visit.left_at]
-    if failures:
-        raise Failure(f"{len(failures)} failures: {'; '.join(failures[:3])}")
+    return failures
 
 
 def latencies(logs: list[Log], begin: float, end: float) -> Result:
@@ -140,7 +138,7 @@ def latencies(logs: list[Log], begin: float, end: float) -> Result:
     found = collections.defaultdict(list)
     for log in logs:
         for what, due, done in [*log.timings, *(("ack", due, done) for *_, due, done in log.sends),
-                                *(("delivery", due_at[each[:2]], each[3]) for each in log.deliveries)]:
+                                *(("delivery", due_at.get(each[:2], 0), each[3]) for each in log.deliveries)]:
             if begin <= due < end:
                 found[what].append((done - due) * 1000)
     result: Result = {}
@@ -152,6 +150,8 @@ def latencies(logs: list[Log], begin: float, end: float) -> Result:
 
 
 class Section(goals.Section):
+    failures: list[str]
+
     def day(self, people: int, text: ZipfText, say: Callable[[str], None]) -> Result:
         phases: Phases = {}
         end = 0.0
@@ -177,19 +177,25 @@ class Section(goals.Section):
                 pipes.append(ours)
                 clients.append(process.pid or 0)
             collect(pipes)
+            say(f"company: {people:,} people have joined their channels")
             search.await_index(service, token, people * STORED)
             release(pipes)
             collect(pipes)
             service.await_flush(token)
 
-            def back_up() -> None:
-                with contextlib.closing(service.client(token)) as client:
+            def back_up() -> float:
+                """On a follower, where it may outlast the kill. Returns its seconds."""
+                started = time.monotonic()
+                with contextlib.closing(service.client(token, (cluster.await_leader() + 1) % NODES)) as client:
+                    client.headers["connect-timeout-ms"] = str(BACKUP_MS_MAX)
                     client.call("TakeBackup", {}, CLUSTER)
+                return time.monotonic() - started
 
             say(f"company: {people:,} people are online")
             begin = release(pipes)
             result["steady"] = usage(service, clients, begin + phases["steady"][1])
-            result["backup"] = usage(service, clients, begin + phases["backup"][1], back_up)
+            backup = stack.enter_context(concurrent.futures.ThreadPoolExecutor(1)).submit(back_up)
+            result["backup"] = usage(service, clients, begin + phases["backup"][1])
             time.sleep(0.5)  # so that the calls in flight at the kill belong to its phase
             leader = cluster.await_leader()
             cluster.signal_node(leader, signal.SIGKILL)
@@ -198,7 +204,8 @@ class Section(goals.Section):
             collect(pipes)
             release(pipes)
             logs = collect(pipes)
-        check(logs)
+            result["backup"]["seconds"] = backup.result()
+        self.failures += [f"company: {people:,} people: {each}" for each in check(logs)[:10]]
         for name, (first, last) in phases.items():
             result[name] |= latencies(logs, begin + first, begin + last)
         return {**result, "retries": collections.Counter(each for log in logs for each in log.retries)}
@@ -208,8 +215,10 @@ class Section(goals.Section):
         resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
         people = max(QUICK_PEOPLE, self.arguments.company_people or (0 if self.arguments.quick else PEOPLE))
         text = ZipfText()
-        return {"people": people, **goals.run_rows("company", {"day": lambda: [
-            {"whole": self.day(people, text, say), "tenth": self.day(people // 10, text, say)}]}, say)}
+        self.failures = []
+        document = goals.run_rows("company", {"day": lambda: [
+            {"whole": self.day(people, text, say), "tenth": self.day(people // 10, text, say)}]}, say)
+        return {**document, "people": people, "failures": document["failures"] + self.failures}
 
 
 def line(phase: str, text: str, key: str) -> Comparison:
@@ -233,6 +242,7 @@ EACH_PHASE = {"ackCount": "sends", "ackP50": "a send, p50 ms", "ackP99": "a send
 REPORT = goals.Report("company", lambda document: f"{document['people']:,} people, compared to a tenth of them", [
     *(line("empty", text, key) for key, text in USAGE.items()),
     *(line(phase, text, key) for phase in PHASE_SECONDS for key, text in EACH_PHASE.items()),
+    line("backup", "its duration, s", "seconds"),
     line("kill", "the longest time offline, ms", "offlineMax"),
     *(per_person("CPU time, us a second", "cpu", 10_000, is_net) for is_net in (False, True)),
     *(per_person("memory, KiB", "memory", 1024, is_net) for is_net in (False, True)),

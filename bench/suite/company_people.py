@@ -25,7 +25,7 @@ from zipf_text import ZipfText
 EVERYONE = "everyone"
 STORED = 10  # messages of each person before the run
 PHOTO_BYTES = 1_000_000
-PATIENCE_SECONDS = 30
+PATIENCE_SECONDS = 60
 BACKOFF_SECONDS = 0.1  # as raftogram.js
 
 Event = tuple[float, int, str]  # seconds from the beginning, the person, and a method of Person
@@ -60,6 +60,7 @@ class Company:
         self.attention: dict[int, dict[str, float]] = collections.defaultdict(dict)  # each channel's share of visits
         self.log = Log([], [], [], [], [], [])
         self.tasks: set[asyncio.Task[None]] = set()
+        self.dialing = asyncio.Semaphore(private_clients.AT_ONCE)  # one process cannot serve thousands of handshakes
 
     def spawn(self, what: str, due: float, work: Awaitable[object]) -> None:
         async def timed() -> None:
@@ -106,7 +107,8 @@ class Company:
                 self.log.timings.append(("lag", due, time.monotonic()))
                 self.spawn(action, due, getattr(people[number], action)(due))
         await meet()
-        await for_each(people.values(), Person.catch_up)
+        self.spawn("end", 0, for_each(people.values(), Person.catch_up))
+        await asyncio.wait(self.tasks)
         pipe.send(self.log)
 
     def run_process(self, node: int, events: list[Event], pipe: Connection) -> None:
@@ -169,8 +171,9 @@ class Person:
             self.socket.transport.abort()
             self.node = random.choice([node for node in range(NODES) if node != lost])
             await asyncio.sleep(random.uniform(0, BACKOFF_SECONDS))
-            await self.dial()
-            await self.resume()
+            async with self.company.dialing:
+                await self.dial()
+                await self.resume()
 
         self.is_online.clear()
         self.company.spawn("offline", time.monotonic(), self.company.retry(attempt))
@@ -255,7 +258,7 @@ class Person:
 
         def upload() -> str:
             with contextlib.closing(self.company.service.client(self.company.tokens[self.number], self.node)) as client:
-                client.request(f"/v1/files?channel={channel}&name=a.jpg", secrets.token_bytes(PHOTO_BYTES), "image/jpeg")
+                client.request(f"/v1/files?channel={channel}&name=a.jpg", random.randbytes(PHOTO_BYTES), "image/jpeg")
                 return str(json.load(client.response())["fileId"])
 
         file_id = await self.when_online(lambda: asyncio.to_thread(upload))
