@@ -115,7 +115,11 @@ async def send_all(team: Team, texts: Iterable[str], in_flight: int) -> Result:
     sends = zip(itertools.cycle(team.tokens), itertools.cycle(team.channels), texts)
 
     async def send() -> int:
-        return len([await team.send(*each) for each in sends])
+        sent = 0
+        for each in sends:
+            await team.send(*each)
+            sent += 1
+        return sent
 
     begin, cpu = time.perf_counter(), time.process_time()
     count = sum(await asyncio.gather(*(send() for _ in range(in_flight))))
@@ -127,10 +131,10 @@ async def send_all(team: Team, texts: Iterable[str], in_flight: int) -> Result:
 async def latencies(team: Team, texts: list[str]) -> Result:
     words = collections.Counter(word for text in texts for word in set(text.split()) if len(word) > 2)
     turns = list(zip(team.tokens[:CALLS], itertools.cycle(team.channels)))
-    return {"send": await median_ms(team.send(*turn, text) for turn, text in zip(turns, texts)),
+    return {"send": await median_ms(team.send(*turn, text) for turn, text in zip(turns, texts, strict=False)),
             "open": await median_ms((team.latest(*turn) for turn in turns), PAGE_MESSAGES),
             "search": await median_ms((team.find(token, word) for token, (word, _)
-                                       in zip(team.tokens, words.most_common(CALLS))), PAGE_HITS),
+                                       in zip(team.tokens, words.most_common(CALLS), strict=False)), PAGE_HITS),
             "delivery": await delivery_ms(team), "memory": memory_mib(team)}
 
 
