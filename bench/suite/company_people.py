@@ -113,7 +113,7 @@ class Company:
 
     def run_process(self, node: int, events: list[Event], pipe: Connection) -> None:
         gc.disable()  # its pauses would count as latency
-        asyncio.sslproto.SSLProtocol.max_size = 16 << 10  # type: ignore[misc]  # else 256 KiB for each connection
+        asyncio.sslproto.SSLProtocol.max_size = 16 << 10  # else 256 KiB for each connection
         self.text.random.seed(node)
         asyncio.run(self.play(node, events, pipe))
 
