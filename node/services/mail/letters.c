@@ -148,6 +148,7 @@ struct mail *letter_confirm(struct dispatch *dispatch, const char *user_id, stru
     buf_printf(&letter.url, "#confirm=%s", code);
     add_heading(&letter, N_("Confirm your address for {site}"), "");
     MAIL_TRANSLATE(mail,
+                   /* NOLINTNEXTLINE(bugprone-suspicious-missing-comma): one text */
                    N_("Confirm that {address} is the address of your account {user}. The chat then "
                       "sends your mail there."),
                    "address", mail->to, "user", user_id);
@@ -174,6 +175,7 @@ struct mail *mail_create_notice(struct dispatch *dispatch, const struct account 
     (void)snprintf(address, sizeof(address), "%.*s", (int)email.size, (const char *)email.data);
     add_heading(&letter, N_("Your address for {site} has changed"), "");
     MAIL_TRANSLATE(mail,
+                   /* NOLINTNEXTLINE(bugprone-suspicious-missing-comma): one text */
                    N_("The address of your account {user} is now {address}. This one gets no more "
                       "mail, and no longer logs you in."),
                    "user", mail->user_id, "address", address);
