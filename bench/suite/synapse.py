@@ -219,7 +219,7 @@ def write(session: Result, root: pathlib.Path, say: Callable[[str], None]) -> No
     about = (f"Each server is one node with logins, search and {document['messages']:,} messages, and shares "
              f"{session['machine']['cores']} cores with the client.")
     figures.replace_section(root / "README.md", "synapse", "\n".join([
-        figures.wrapped(f"This is what a team feels, beside the Matrix server Synapse. {about}"),
+        figures.wrapped(f"Response times on loopback without TLS, beside the Matrix server Synapse. {about}"),
         figures.table(head, [[LINES[key][0], *(rounded(name, key) for name in SYSTEMS)] for key in README_LINES])]))
     figures.replace_section(root / figures.PAGE, "synapse", "\n".join([
         figures.wrapped(f"{about} Cells have the median (range) of the rounds."),

@@ -269,9 +269,6 @@ static inline void samples_set_notifications(struct chat *chat)
         assert_int_equal(recorded_apply(chat, buf_bytes(&entry)).outcome, COMMAND_OK);
         buf_finish(&entry);
     }
-    buf_reset(&people);
-    language_encode_command(&(struct language_change){changes[0], {"de", 2}, 0}, &people);
-    assert_int_equal(recorded_apply(chat, buf_bytes(&people)).outcome, COMMAND_OK);
     buf_finish(&hours);
     buf_finish(&people);
 }
