@@ -157,6 +157,7 @@ enum command_kind {
     COMMAND_SCHEDULED = 60,        /* value (scheduled/) */
     COMMAND_SEND_DUE = 61,         /* value (scheduled/) */
     COMMAND_EMOJI = 62,            /* value (emoji/) */
+    COMMAND_LANGUAGE = 63,         /* value (notifications/) */
 };
 
 /* Who a command is from, and when its node last knew that their credential and roles were valid.

@@ -17,7 +17,6 @@ void language_encode_command(const struct language_change *change, struct buf *o
 {
     struct buf value = {0};
     language_change_encode(change, &value);
-    /* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): its row declares the kind */
     command_encode(&(struct command){.kind = COMMAND_LANGUAGE, .value = buf_bytes(&value)}, out);
     out->failed |= buf_failed(&value);
     buf_finish(&value);

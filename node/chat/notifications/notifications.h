@@ -100,7 +100,6 @@ bool notifications_is_proof(struct bytes key, const struct account *account, str
 
 /* ---- the value of a COMMAND_LANGUAGE: a NOTIFICATIONS_SET with a language ---- */
 
-#define COMMAND_LANGUAGE 63
 #define NOTIFICATIONS_LANGUAGE_FORMAT 12
 
 struct language_change {

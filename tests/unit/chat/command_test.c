@@ -122,6 +122,7 @@ static struct command example(enum command_kind kind)
     case COMMAND_CHANNEL_NAME:
     case COMMAND_ORGANIZATION:
     case COMMAND_EMOJI:
+    case COMMAND_LANGUAGE:
     case COMMAND_RENEWAL:
     case COMMAND_SECOND_FACTOR:
     case COMMAND_MAIL:

@@ -509,6 +509,15 @@ static inline void samples_name_channel(struct chat *chat, int64_t now_ms)
     buf_finish(&values[1]);
 }
 
+static inline void samples_set_language(struct chat *chat, int64_t now_ms)
+{
+    const struct language_change change = {
+        .set.user_id = bytes_of_text("visitor"), .tag = bytes_of_text("de"), .is_suggestion = 1};
+    struct buf entry = {0};
+    language_encode_command(&change, &entry);
+    samples_take(chat, &entry, now_ms);
+}
+
 /* An image with an alias, and a deleted name. */
 static inline void samples_add_emoji(struct chat *chat, int64_t now_ms)
 {
@@ -590,6 +599,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_schedule(samples->chat, samples->now_ms);
     samples_name_channel(samples->chat, samples->now_ms);
     samples_add_emoji(samples->chat, samples->now_ms);
+    samples_set_language(samples->chat, samples->now_ms);
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
 }
 
