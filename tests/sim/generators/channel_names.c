@@ -7,6 +7,8 @@
 
 struct model {
     raft_index lives[TEAM_BOTS];
+    bool may_yield[TEAM_BOTS]; /* an import has since named the channel, as an admin's renaming does
+                                */
 };
 
 static bool generate(void *context, struct team_draft *draft)
@@ -30,19 +32,29 @@ static void follow(void *context, const struct team_entry *entry)
 {
     struct model *model = context;
     struct name_change change;
+    const bool is_import = entry->command.kind == COMMAND_IMPORT_CHANNEL &&
+                           entry->result.outcome == COMMAND_OK && entry->channel != TEAM_NONE;
+    for (int bot = 0; is_import && bot < TEAM_BOTS; bot++) {
+        model->may_yield[bot] |=
+            team_life(&entry->after->channels[entry->channel]) == model->lives[bot];
+    }
     if (entry->command.kind != COMMAND_CHANNEL_NAME || entry->result.outcome != COMMAND_OK) {
         return;
     }
     CHECK(name_change_decode(entry->command.value, &change));
     const int named = team_find_channel(change.channel_id);
-    raft_index *life = &model->lives[team_find_bot(change.bot_id)];
+    const int bot = team_find_bot(change.bot_id);
+    raft_index *life = &model->lives[bot];
     for (int i = 0; i < TEAM_CHANNELS && change.is_admin == 0 && *life != 0; i++) {
         const struct channel_info *bound = &entry->before->channels[i];
-        if (i != named && team_life(bound) == *life && !bound->is_trashed) {
+        if (i != named && team_life(bound) == *life && !bound->is_trashed &&
+            !model->may_yield[bot]) {
             team_expect(entry, COMMAND_FORBIDDEN);
         }
     }
-    *life = named != TEAM_NONE ? team_life(&entry->before->channels[named]) : 0;
+    const raft_index next = named != TEAM_NONE ? team_life(&entry->before->channels[named]) : 0;
+    model->may_yield[bot] &= change.is_admin == 0 && next == *life;
+    *life = next;
 }
 
 static void compare(const void *context, const struct team_replica *replica)

@@ -52,10 +52,10 @@ static bool generate(void *model, struct team_draft *draft)
         change.position_ms = sim_below(sim, 4);
         change.key = (struct bytes){memory, sizeof(memory)};
     }
-    if (change.operation == NOTIFICATIONS_SET && sim_one_in(sim, 2)) {
+    if (change.operation == NOTIFICATIONS_SET && memory[0] % 2 == 0) {
         static const char *const tags[] = {"", "de", "pt-BR"};
-        struct language_change language = {.set = change, .is_suggestion = sim_below(sim, 2)};
-        language.tag = bytes_of_text(tags[sim_below(sim, 3)]);
+        struct language_change language = {.set = change, .is_suggestion = memory[0] / 2 % 2};
+        language.tag = bytes_of_text(tags[memory[0] % 3]);
         language_encode_command(&language, &draft->value);
     } else {
         notifications_encode_command(&change, &draft->value);
