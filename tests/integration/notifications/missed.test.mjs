@@ -352,7 +352,7 @@ describe('missed messages', needsRelay(), () => {
   });
 
   test('settings are kept, and invalid ones are refused', async () => {
-    const settings = { isMailOff: true, timeZone: 'Asia/Calcutta', hours: [{ weekday: 7, fromMinute: 1, toMinute: 1440 }] };
+    const settings = { isMailOff: true, timeZone: 'Asia/Calcutta', hours: [{ weekday: 7, fromMinute: 1, toMinute: 1440 }], language: '' };
     const call = (method, request) => mailing.team.connect(mailing.team.cluster.nodes[0], mailing.ann, method, request);
     assert.deepEqual((await call('SetNotifications', { settings })).settings, settings);
     for (const change of [{ timeZone: '' }, { timeZone: 'Mars/Olympus' }, { timeZone: '../zoneinfo/UTC' }, { hours: Array(71).fill(settings.hours[0]) },
