@@ -43,6 +43,7 @@ set_tests_properties(check_layers PROPERTIES LABELS layers)
                                    "@@ -2,3 +2,3 @@\n {\n-    return 0;\n+    return 1;\n }\n",
     "scripts/generate.py":
         'import os\nimport sys\n\nsys.exit("out of date" if os.path.exists("bad_generated") else 0)\n',
+    "scripts/languages/generate.mjs": "",
     "scripts/lint/exempt.txt": "baseline 0000000000000000000000000000000000000000\n",
     "tests/integration/daemon/install.test.mjs":
         "import assert from 'node:assert';\nimport { existsSync } from 'node:fs';\nimport { test } from 'node:test';\n"
