@@ -13,8 +13,8 @@
 #define MAIL_CONFIRMATION_TTL_MS (24 * MAIL_HOUR_MS)
 #define MAIL_RESET_SENDING_MS (UINT64_C(3300) * 1000) /* a link arrives with five minutes left */
 #define MAIL_NOTICE_SENDING_MS (25 * MAIL_HOUR_MS)
-#define MAIL_NOTICE_BYTES_MAX 900 /* its text and its recipient */
-#define MAIL_OWED_MAX 16          /* resets of one account, and as many notices */
+#define MAIL_NOTICE_BYTES_MAX 4096 /* its text and its recipient, in any language */
+#define MAIL_OWED_MAX 16           /* resets of one account, and as many notices */
 #define MAIL_LEASE_MIN_MS UINT64_C(10000)
 #define MAIL_LEASE_MAX_MS UINT64_C(120000)
 #define MAIL_FAILURES_MAX 20

@@ -100,6 +100,25 @@ describe('unsent resets and notices', { ...needsRelay(), concurrency: true }, ()
     assert.match((await relay.next(at('bob'))).subject, /has changed$/);
   });
 
+  test('a notice outlasts a kill also in a language of many bytes, with long names and addresses', async (t) => {
+    const { relay, team, node, sessions, call } = await open(t, { size: 1 }, ['ann']);
+    const addresses = ['old', 'new'].map((name) => `${name.padEnd(64, 'x')}@${`${'d'.repeat(55)}.`.repeat(3)}example.com`);
+    const codeFor = async (email) => {
+      await call(sessions.ann, 'SetEmail', { email, password: PASSWORD });
+      return codeIn(await relay.next(email), 'confirm');
+    };
+    await team.call(team.root, 'SetOrganization', { name: '会'.repeat(42) });
+    await call({}, 'ConfirmEmail', { code: await codeFor(addresses[0]) });
+    const code = await codeFor(addresses[1]);
+    await call(sessions.ann, 'SetNotifications', { settings: { language: 'ja' } });
+    await relay.rule(DEFER);
+    await call({}, 'ConfirmEmail', { code });
+    await node.process.stop('SIGKILL');
+    await relay.rule();
+    team.cluster.startNode(0);
+    assert.ok((await relay.next(addresses[0])).text.includes(addresses[1]));
+  });
+
   test('a follower keeps its deferred mail, and two addresses that stall do not hold it', async (t) => {
     const { relay, team, node, sessions, call, request, links } = await open(t, { size: 3 }, ['ann', 'slow1', 'slow2']);
     await relay.rule({ at: 'RCPT', to: 'slow' }, { ...DEFER, times: 2 });
