@@ -22,7 +22,7 @@ TEST_PACKAGES=(
     "${BUILD_PACKAGES[@]}" "${COMPAT_PACKAGES[@]}"
     clang libclang-rt-dev systemd strace groff-base zsh fish argon2 iproute2 apprise protobuf-compiler-grpc
     weechat-headless weechat-plugins ii oathtool pebble firefox-esr python3-aiosmtpd zbar-tools zstd age
-    debootstrap systemd-container openssh-client procps libvips-tools
+    debootstrap systemd-container openssh-client procps libvips-tools fonts-noto-core
 )
 # The foreign clients of README's examples, which Debian has not, or too old; see setup_tools.
 GO_VERSION=1.26.8

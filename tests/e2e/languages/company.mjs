@@ -2,8 +2,10 @@
 // can be taken for English.
 import { blackPng } from '../../integration/lib/images.mjs';
 import { Relay } from '../../integration/lib/relay.mjs';
+import { Issuer } from '../../integration/lib/tokens.mjs';
 import { actions, addApp, button, input, option, plain, section } from '../lib/block_kit.mjs';
 import { RETRY } from '../lib/office.mjs';
+import { Shipped } from '../lib/shipped.mjs';
 import { SETUP_CODE, Team, join } from '../lib/team.mjs';
 
 const DAY_MS = 86400000;
@@ -20,6 +22,8 @@ const MODAL = {
 };
 
 export class Company extends Team {
+  #others = [];
+
   // So far it has only its admin, `ann`.
   static async start() {
     const relay = await Relay.start();
@@ -90,5 +94,21 @@ export class Company extends Team {
     await this.app.call('SetView', { operation: 'OPEN', trigger: (await this.app.next('shortcut')).trigger, content: JSON.stringify(MODAL) }, RETRY);
   }
 
-  async stop() { await Promise.all([super.stop(), this.relay?.stop()]); }
+  // Starts a further node, by default without logins, and resolves to its address.
+  async startOther(options) {
+    const cluster = await Shipped.start({ size: 1, ...options });
+    this.#others.push(cluster);
+    return cluster.urlOf(cluster.nodes[0]);
+  }
+
+  startWithTokens() {
+    const issuer = new Issuer(this.cluster.dir);
+    this.token = issuer.token('u1', ['r1']);
+    return this.startOther({
+      extra: `auth: {mode: required, jwt: {keys_dir: ${issuer.dir}}, roles: {r1: {channels: {"*": [read]}, cluster: [status]}}}\n`,
+      metadata: { authorization: `Bearer ${this.token}` },
+    });
+  }
+
+  async stop() { await Promise.all([super.stop(), this.relay?.stop(), ...this.#others.map((cluster) => cluster.destroy())]); }
 }

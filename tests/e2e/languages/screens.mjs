@@ -46,6 +46,10 @@ const hold = ({ page }) => page.locator(`${OWN_MESSAGE} .text`).dispatchEvent('p
 const menu = (name) => [at('#'), '#account-button', `#${name}-button`];
 const details = [at('#c1'), '#details-button'];
 const logIn = (password) => [fill('#login-username', 'ann'), fill('#login-password', password), submit('login')];
+const holdPhoto = ({ page }) => page.locator('#messages .image-button').dispatchEvent('pointerdown', { pointerType: 'touch', isPrimary: true });
+const stallDownloads = ({ page }) => page.route(/\/v1\/files\/[^?]*$/, () => {}, { times: 1 });
+const offerSignOn = ({ page }) => page.evaluate(async () => { (await window.importApp()).client.hello.hasSignOn = true; });
+const visitNode = (start) => async ({ page, company }) => page.goto(await start(company));
 const dropSession = ({ page }) => page.evaluate(() => localStorage.removeItem('raftogram.session'));
 
 async function enterCode({ page, company }) {
@@ -95,6 +99,7 @@ const TOURS = [
     ['upload', '#conversation :text("Снимок")', close('schedule'), choosePicture('#attach-input')],
     ['drafts', '#drafts-list li', at('#c2'), at('#'), '#drafts-button']],
   [['scheduled', '#scheduled-list li', at('#'), '#scheduled-button']],
+  [['export', '#export-dialog', at('#c1'), stallDownloads, holdPhoto, press('Save photo')]],
   [['viewer', '#image-dialog', at('#c1'), '#messages .image-button']],
   [['file', '#file-dialog menu button', at('#c1'), (walk) => at(`#file=${walk.company.fileId}`)(walk)]],
   [['group-card', '#group-card li', at('#c1'), '#messages [data-group]']],
@@ -135,6 +140,7 @@ const TOURS = [
     ['app-messages', '#composer', key('Escape'), tab('Messages')]],
   [['app-modal', '.app-dialog input', at('#'), '#apps-button', '#apps-dialog button:has-text("Новая")', ({ company }) => company.answerShortcut()],
     ['app-modal-errors', '.block-error', '.app-dialog [type=submit]']],
+  [['admin-link', '#link-dialog', offerSignOn, menu('admin'), row('Борис'), press('Link to single sign-on…')]],
   [['admin-people', row('Борис'), menu('admin')],
     ['admin-person', '#roles-form', row('Борис')],
     ['admin-make-guest', '#make-guest-dialog', press('Make a guest…')],
@@ -186,6 +192,10 @@ const TOURS = [
     ({ company: { cluster } }) => cluster.kill(0), see('#banner-button'), fill('#composer-text', 'Есть кто?'), '#send-button'],
   ['outage-sidebar', '#sidebar', at('#')],
   ['outage-held', '#held-dialog', '#new-channel-button', fill('#channel-name', 'Пятый'), fill('#channel-id', 'c5'), '#channel-submit']],
+  [['name', '#name-dialog', visitNode((company) => company.startOther()), '#account-button', '#name-button']],
+  [['login-only-token', '#login-token', visitNode((company) => company.startWithTokens())],
+    ['identity', '#identity-dialog', ({ page, company }) => page.fill('#login-token', company.token), submit('login-token'),
+      see('#my-name:text("u1")'), '#account-button', '#name-button']],
 ];
 
 // Resolves once the page awaits no response, and has drawn two frames since.

@@ -1,8 +1,9 @@
 // Every screen on a small phone, in a pseudo-language that is 40 % longer than English.
-// Long: it visits over a hundred screens, and needs aiosmtpd.
+// Long: it visits over a hundred screens, and needs aiosmtpd and Noto Sans.
 import assert from 'node:assert/strict';
-import { readFileSync, readdirSync } from 'node:fs';
+import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { after, before, test } from 'node:test';
+import { needs } from '../../integration/lib/needs.mjs';
 import { needsRelay } from '../../integration/lib/relay.mjs';
 import { launch } from '../lib/browser.mjs';
 import { inspect, pseudoCatalog, pseudoText } from './pseudo.mjs';
@@ -10,10 +11,8 @@ import { SMALL_PHONE, walkScreens } from './screens.mjs';
 
 const WEB = new URL('../../../web/', import.meta.url);
 const DECLARATION = /(?:<dialog id="|openDialog\('|(?:make\('dialog', |(?:openTabbedDialog|askAndDo|openForm)\()\{\s*id: '|new Panel\(\{\s*name: ')([\w-]+)/g;
-const NOT_VISITED = [
-  'name', 'identity', 'link', // they need a node without logins, with JWTs, or with single sign-on
-  'export', // it closes by itself once the photo has arrived
-];
+// Debian's fallback, DejaVu Sans, is far wider than any phone's font.
+const needsFont = () => needs(existsSync('/usr/share/fonts/truetype/noto/NotoSans-Regular.ttf'), 'fonts-noto-core is missing');
 
 const shortName = (id) => id.replace(/-(dialog|panel)$/, '').replace('scheduled', 'schedule');
 const declaredScreens = () => readdirSync(WEB, { recursive: true }).filter((file) => /\.(js|html)$/.test(file))
@@ -49,10 +48,10 @@ test('English and texts that do not fit are found, but not in what people wrote'
   await page.close();
 });
 
-test('no screen has English or a text that is cut off', needsRelay(), async () => {
+test('no screen has English or a text that is cut off', { ...needsRelay(), ...needsFont() }, async () => {
   const firstScreenOf = new Map();
   const known = new Set(declaredScreens());
-  const visited = new Set(NOT_VISITED);
+  const visited = new Set();
   const failures = await walkScreens(browser, { tag: 'de', catalog: pseudoCatalog(), device: SMALL_PHONE }, async (name, page) => {
     for (const finding of await inspect(page)) if (!firstScreenOf.has(finding)) firstScreenOf.set(finding, name);
     const [tabs, open] = await page.evaluate((selectors) => selectors.map((selector) => [...document.querySelectorAll(selector)].map(({ id }) => id)),
