@@ -1,7 +1,7 @@
 // The fields of a form that creates an account or an invite.
 import { make } from '../lib/dom.js';
 import { input } from '../lib/forms.js';
-import { roleSentence } from './role_words.js';
+import { roleText } from './role_words.js';
 import { t } from '../languages/translate.js';
 
 /** @typedef {Map<string, import('./role_words.js').Grants | undefined>} Roles all that are configured */
@@ -26,7 +26,7 @@ export function newUsernameInput(id, autocomplete) {
  */
 export function roleNote(all, role) {
   const grants = all.get(role);
-  return grants ? roleSentence(grants) : all.has(role) ? '' : t('No longer exists, and allows nothing.');
+  return grants ? roleText(grants) : all.has(role) ? '' : t('No longer exists, and allows nothing.');
 }
 
 /**

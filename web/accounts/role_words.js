@@ -1,30 +1,29 @@
-// Says in a sentence what a role may do, from its permissions in auth.roles. There are too many combinations for
-// whole sentences, so each part's context tells a translator where it stands.
-import { listText, t } from '../languages/translate.js';
+// Says what a role may do, from its permissions in auth.roles.
+import { commaList, t } from '../languages/translate.js';
 
 /** @typedef {{channels?: Record<string, string[]>, kv?: Record<string, string[]>, cluster?: string[], conversations?: string[]}} Grants */
 
 const IN_CHANNELS = {
-  read: t('read|what a role can do with channels'),
-  send: t('write in|what a role can do with channels'),
-  create: t('create|what a role can do with channels'),
-  moderate: t('remove anybody’s messages from|what a role can do with channels'),
-  manage: t('change or delete|what a role can do with channels'),
-  send_as: t('write under any name in|what a role can do with channels'),
+  read: t('read|in a list of permissions'),
+  send: t('write|in a list of permissions'),
+  create: t('create|in a list of permissions'),
+  moderate: t('remove anybody’s messages|in a list of permissions'),
+  manage: t('change or delete|in a list of permissions'),
+  send_as: t('write under any name|in a list of permissions'),
 };
 const OF_CONVERSATIONS = {
-  create: t('start direct messages and private channels|what a role can do'),
-  manage: t('delete any private channel or change its members|what a role can do'),
-  access: t('read and write in everybody’s private conversations|what a role can do'),
+  create: t('Can start direct messages and private channels.'),
+  manage: t('Can delete any private channel or change its members.'),
+  access: t('Can read and write in everybody’s private conversations.'),
 };
 const OF_CLUSTER = {
-  status: t('see whether the servers are running|what a role can do'),
-  operate: t('add and remove servers|what a role can do'),
-  backup: t('download a backup of everything, including private conversations|what a role can do'),
+  status: t('Can see whether the servers are running.'),
+  operate: t('Can add and remove servers.'),
+  backup: t('Can download a backup of everything, including private conversations.'),
 };
 const OF_KV = {
-  read: t('read data that programs store here|what a role can do'),
-  write: t('change data that programs store here|what a role can do'),
+  read: t('Can read data that programs store here.'),
+  write: t('Can change data that programs store here.'),
 };
 
 /** @type {(words: Record<string, string>, granted?: string[]) => string[]} */
@@ -34,42 +33,35 @@ const wordsFor = (words, granted = []) => Object.keys(words).filter((permission)
  * Only the longest pattern applies to a channel, so a shorter one is for the others.
  * @param {string} pattern
  * @param {string[]} all
+ * @param {string} permissions
  */
-function placeOf(pattern, all) {
-  if (!pattern.endsWith('*')) return `#${pattern}`;
-  const prefix = pattern.slice(0, -1);
-  const isRest = all.some((longer) => longer !== pattern && longer.startsWith(prefix));
-  if (prefix === '') return isRest ? t('other public channels|where a role applies') : t('public channels|where a role applies');
-  return isRest ? t('other channels that begin with #{prefix}|where a role applies', { prefix }) : t('channels that begin with #{prefix}|where a role applies', { prefix });
+function patternText(pattern, all, permissions) {
+  if (!pattern.endsWith('*')) return t('{channel}: {permissions}.', { channel: `#${pattern}`, permissions });
+  const start = pattern.slice(0, -1);
+  const isRest = all.some((longer) => longer !== pattern && longer.startsWith(start));
+  if (start === '') return isRest ? t('Other public channels: {permissions}.', { permissions }) : t('Public channels: {permissions}.', { permissions });
+  const prefix = `#${start}`;
+  return isRest ? t('Other channels that begin with {prefix}: {permissions}.', { prefix, permissions })
+    : t('Channels that begin with {prefix}: {permissions}.', { prefix, permissions });
 }
 
 /** @param {Record<string, string[]>} channels */
-function channelClauses(channels) {
+function channelTexts(channels) {
   const patterns = Object.keys(channels).sort((a, b) => b.replace(/\*$/, '').length - a.replace(/\*$/, '').length);
-  /** @type {Map<string, string[]>} */
-  const placesByVerbs = new Map();
-  for (const pattern of patterns) {
-    const verbs = listText(wordsFor(IN_CHANNELS, channels[pattern]));
-    placesByVerbs.set(verbs, [...placesByVerbs.get(verbs) ?? [], placeOf(pattern, patterns)]);
-  }
-  const clauses = [...placesByVerbs].filter(([verbs]) => verbs)
-    .map(([actions, places]) => t('{actions} {channels}|what a role can do, and where; may be reordered as “channels: actions”', { actions, channels: listText(places) }));
-  const barred = placesByVerbs.get('');
-  if (barred && clauses.length > 0) clauses.push(t('{permission}, but not {channels}|what a role can do', { permission: clauses.pop(), channels: listText(barred) }));
-  return clauses;
+  const lists = patterns.map((pattern) => commaList(wordsFor(IN_CHANNELS, channels[pattern])));
+  return lists.some(Boolean) ? patterns.map((pattern, i) => patternText(pattern, patterns, lists[i] || t('no access|instead of a list of permissions'))) : [];
 }
 
 /** @param {Grants} grants */
-export function roleSentence({ channels = {}, kv = {}, cluster = [], conversations = [] }) {
+export function roleText({ channels = {}, kv = {}, cluster = [], conversations = [] }) {
   if (cluster.includes('users')) {
     return t('Has full control: can invite and remove people, and give anybody any role. Give it only to those whom you trust with everything.');
   }
-  const kvClauses = wordsFor(OF_KV, Object.values(kv).flat());
-  const clauses = [
-    ...channelClauses(channels),
+  const ofKv = wordsFor(OF_KV, Object.values(kv).flat());
+  return [
+    ...channelTexts(channels),
     ...wordsFor(OF_CONVERSATIONS, conversations),
     ...wordsFor(OF_CLUSTER, cluster),
-    ...kvClauses.length > 1 ? [t('read and change data that programs store here|what a role can do')] : kvClauses,
-  ];
-  return clauses.length === 0 ? t('Allows nothing by itself.') : t('Can {permissions}.|what a role can do', { permissions: clauses.join(t('; |between the permissions of a role')) });
+    ...ofKv.length > 1 ? [t('Can read and change data that programs store here.')] : ofKv,
+  ].join(' ') || t('Allows nothing by itself.');
 }

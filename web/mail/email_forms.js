@@ -3,7 +3,7 @@ import { make } from '../lib/dom.js';
 import { CALL_OPTIONS, field, form, input, passwordField, usernameHint } from '../lib/forms.js';
 import { MAIL_OPTIONS } from './mailing.js';
 import { section } from '../lib/tabbed_dialog.js';
-import { t, tParts } from '../languages/translate.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {{token: string, userId: string} | null} Session that of this browser */
@@ -93,7 +93,7 @@ async function setWithoutPassword(client, email, beforeLogin) {
     if (error.reason !== 'FORBIDDEN') throw error;
     const link = make('a', { href: 'login/oidc' }, t('Log in again'));
     link.addEventListener('click', () => beforeLogin(email));
-    return make('span', {}, ...tParts('Nothing was mailed, because this needs a recent login. {logInAgain}, and you return to this form.', { logInAgain: link }));
+    return make('span', {}, t('Nothing was mailed, because this needs a recent login. You return to this form afterwards.'), ' ', link);
   }
 }
 

@@ -4,7 +4,7 @@ import { button, describe } from '../lib/forms.js';
 import { InviteRun, mailedInvites, recipientKey } from './invite_run.js';
 import { mail } from './mail.js';
 import { held } from '../lib/held_calls.js';
-import { commaList, t, tn } from '../languages/translate.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Methods['CreateInvite'][0]} Invite */
@@ -37,11 +37,12 @@ export async function requireMail(client) {
 
 /** @type {(first: string, others: {failed?: number, unconfirmed?: number, leftOut: number}) => string} */
 function summaryOf(first, { failed, unconfirmed, leftOut }) {
-  const counts = [first];
-  if (failed) counts.push(tn('{count} failed|invites', '{count} failed|invites', failed, { count: failed }));
-  if (unconfirmed) counts.push(tn('{count} unconfirmed|invites', '{count} unconfirmed|invites', unconfirmed, { count: unconfirmed }));
-  if (leftOut) counts.push(tn('{count} left out|recipients', '{count} left out|recipients', leftOut, { count: leftOut }));
-  return t('{counts}.|as in “3 sent, 1 failed.”', { counts: commaList(counts) });
+  return [
+    first,
+    failed && tn('{count} failed.|invites', '{count} failed.|invites', failed),
+    unconfirmed && tn('{count} unconfirmed.|invites', '{count} unconfirmed.|invites', unconfirmed),
+    leftOut && tn('{count} left out.|recipients', '{count} left out.|recipients', leftOut),
+  ].filter(Boolean).join(' ');
 }
 
 export class Mailing {
@@ -101,7 +102,7 @@ export class Mailing {
     this.#list.replaceChildren(...this.#rows.values());
     this.element.hidden = recipients.length === 0;
     this.#againLabel.hidden = !recipients.some((recipient) => this.#isInvited(recipient));
-    setText(this.#summary, summaryOf(tn('{count} invite to send', '{count} invites to send', this.due.length), { leftOut: this.#rows.size - this.due.length }));
+    setText(this.#summary, summaryOf(tn('{count} invite to send.', '{count} invites to send.', this.due.length), { leftOut: this.#rows.size - this.due.length }));
   }
 
   /**
@@ -162,7 +163,7 @@ export class Mailing {
     const leftOut = this.#rows.size - jobs.length + count('has an account'); // not translated: a State
     const others = { failed: count('failed'), unconfirmed: count('unconfirmed', 'sending'), leftOut };
     const rest = waiting > 0 ? ` ${whyStopped} ${tn('Send again for the other {count}.', 'Send again for the other {count}.', waiting, { count: waiting })}` : '';
-    setText(this.#summary, summaryOf(tn('{count} sent|invites', '{count} sent|invites', sent, { count: sent }), others) + rest);
+    setText(this.#summary, summaryOf(tn('{count} sent.|invites', '{count} sent.|invites', sent), others) + rest);
     this.#list.scrollTop = 0;
     return count('waiting', 'sending') === 0;
   }

@@ -368,9 +368,9 @@ export function arrange(element, message, previous, { isUnreadStart = false, isI
 
 /** @type {Record<string, (text: Node, isQuoted: boolean) => (string | Node)[]>} */
 const CHANGES = {
-  EDIT: (text, isQuoted) => (isQuoted ? tParts('Edit of “{text}”', { text }) : tParts('Edit of {text}|"a deleted message", not inflected', { text })),
-  DELETE: (text, isQuoted) => (isQuoted ? tParts('Deletion of “{text}”', { text }) : tParts('Deletion of {text}|"a deleted message", not inflected', { text })),
-  REACTION: (text, isQuoted) => (isQuoted ? tParts('Reaction to “{text}”', { text }) : tParts('Reaction to {text}|"a deleted message", not inflected', { text })),
+  EDIT: (text, isQuoted) => (isQuoted ? tParts('Edit of “{text}”', { text }) : tParts('Edit: {text}|noun, and a label such as “a deleted message”', { text })),
+  DELETE: (text, isQuoted) => (isQuoted ? tParts('Deletion of “{text}”', { text }) : tParts('Deletion: {text}|and a label such as “a deleted message”', { text })),
+  REACTION: (text, isQuoted) => (isQuoted ? tParts('Reaction to “{text}”', { text }) : tParts('Reaction: {text}|and a label such as “a deleted message”', { text })),
 };
 
 // Says in the element of a failed change which message it is about. `quote`: a Quote of transcript.js.

@@ -13,10 +13,10 @@ import { t } from '../languages/translate.js';
 const POSTERS_MAX = 100;
 
 const LABELS = {
-  posting: t('post|after “Everybody can”'),
-  replying: t('reply in threads|after “Everybody can”'),
-  mentioningEveryone: t('notify everybody with @channel or @here|after “Everybody can”'),
-  curating: t('change the topic and pins|after “Everybody can”'),
+  posting: t('Post|a permission'),
+  replying: t('Reply in threads|a permission'),
+  mentioningEveryone: t('Notify everybody with @channel or @here|a permission'),
+  curating: t('Change the topic and pins|a permission'),
 };
 
 /** @type {{title: string, note: string, restricted?: import('./rules.js').Rule[]}[]} */
@@ -39,7 +39,7 @@ export function openPolicy({ client, channel, onDone }) {
   const boxes = RULES.map((rule) => make('input', { type: 'checkbox', checked: before.includes(rule) ? null : '' }));
   const presets = make('fieldset', { class: 'choices' }, make('legend', { class: 'visually-hidden' }, t('Kind of channel')),
     ...PRESETS.map(({ title, note }, i) => make('label', {}, radios[i], make('span', { class: 'row-text' }, make('b', {}, title), ' ', make('small', {}, note)))));
-  const custom = make('fieldset', { class: 'choices' }, make('legend', {}, t('Everybody can|above a list of actions')),
+  const custom = make('fieldset', { class: 'choices' }, make('legend', {}, t('What everybody can do')),
     ...RULES.map((rule, i) => make('label', { class: 'check' }, boxes[i], LABELS[rule])));
   const picker = new PeoplePicker({ max: POSTERS_MAX, chosen: policy?.posterIds });
   const managers = isPrivate ? t('The channel’s managers (its owner and admins) and its webhooks are never restricted.')

@@ -1,34 +1,36 @@
 // The words for a channel's policy.
 import { permits } from './permissions.js';
-import { language, t } from '../languages/translate.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {'posting' | 'replying' | 'mentioningEveryone' | 'curating'} Rule */
 /** @typedef {Pick<import('../raftogram.js').Channel, 'policy' | 'permissions' | 'isArchived'>} Ruled */
 
-/** @type {Record<Rule, string>} what each rule is about, after "can" */
-const ACTIONS = {
-  posting: t('post|after “Only managers can”'),
-  replying: t('reply in threads|after “Only managers can”'),
-  mentioningEveryone: t('notify everybody|after “Only managers can”'),
-  curating: t('change the topic and pins|after “Only managers can”'),
+/** @type {Record<string, string[]>} By rules: without exempt people, and with them. Other combinations take a sentence for each rule. */
+const SENTENCES = {
+  posting: [t('Only this channel’s managers can post.'), t('Only this channel’s managers and chosen people can post.')],
+  replying: [t('Only this channel’s managers can reply in threads.'), t('Only this channel’s managers and chosen people can reply in threads.')],
+  mentioningEveryone: [t('Only this channel’s managers can notify everybody.'), t('Only this channel’s managers and chosen people can notify everybody.')],
+  curating: [t('Only this channel’s managers can change the topic and pins.'), t('Only this channel’s managers and chosen people can change the topic and pins.')],
+  'posting,replying': [t('Only this channel’s managers can post and reply in threads.'), t('Only this channel’s managers and chosen people can post and reply in threads.')],
+  'posting,mentioningEveryone,curating': [t('Only this channel’s managers can post, notify everybody, and change the topic and pins.'),
+    t('Only this channel’s managers and chosen people can post, notify everybody, and change the topic and pins.')],
 };
 
 const PERMISSIONS = /** @type {const} */ ({ posting: 'post', replying: 'reply', mentioningEveryone: 'mention_everyone', curating: 'curate' });
 
-export const RULES = /** @type {Rule[]} */ (Object.keys(ACTIONS));
+export const RULES = /** @type {Rule[]} */ (Object.keys(PERMISSIONS));
 
 /** @param {Ruled | undefined} channel */
 export const restrictedRules = (channel) => RULES.filter((rule) => channel?.policy?.[rule] === 'RESTRICTED');
 
 /**
- * A sentence on who may do these things; empty if there are none.
+ * Says who may do these things; empty if there are none.
  * @param {Ruled} channel
  * @param {Rule[]} [rules]
  */
 export function policyText(channel, rules = restrictedRules(channel)) {
-  if (rules.length === 0) return '';
-  const actions = new Intl.ListFormat(language).format(rules.map((rule) => ACTIONS[rule]));
-  return channel.policy?.posterIds.length ? t('Only this channel’s managers and chosen people can {actions}.', { actions }) : t('Only this channel’s managers can {actions}.', { actions });
+  const keys = rules.join() in SENTENCES ? [rules.join()] : rules;
+  return keys.map((key) => SENTENCES[key][channel.policy?.posterIds.length ? 1 : 0]).join(' ');
 }
 
 /**

@@ -24,6 +24,8 @@ const own = new Map();
 const tabs = new BroadcastChannel('raftogram.held');
 /** @type {() => Note[]} */
 const notes = () => memory.heldCalls;
+/** @type {(label: string, sentence: string) => string} */
+const about = (label, sentence) => t('{label} – {sentence}|a heading such as “Creating a channel”, and a sentence about it', { label, sentence });
 
 /**
  * Modal, so that the form below is still there for the result. The calls of one form share it.
@@ -32,7 +34,7 @@ const notes = () => memory.heldCalls;
 function showDialog(label, cancel) {
   /** @type {HTMLDialogElement} */
   const dialog = document.querySelector('#held-dialog[open]') ?? make('dialog', { id: 'held-dialog', 'aria-labelledby': 'held-title', 'aria-describedby': 'held-text' },
-    make('h2', { id: 'held-title' }, WAITING), make('p', { id: 'held-text' }, t('{activity} continues once it is back. Keep the app open.|the activity is a label such as “Creating a channel”', { activity: label })),
+    make('h2', { id: 'held-title' }, WAITING), make('p', { id: 'held-text' }, about(label, t('This continues once the connection is back. Keep the app open.'))),
     make('menu', {}, make('li', {}, button(t('Cancel'), () => dialog.close()))));
   dialog.addEventListener('close', () => {
     dialog.remove();
@@ -60,13 +62,13 @@ function notify({ method, label, isOfBot, isAnonymous, cancel }) {
   return {
     show() {
       if (element?.isConnected) return;
-      element = isOfBot ? alertWith(t('{activity}: waiting for a connection…', { activity: label }), t('Cancel'), cancel) : showDialog(label, cancel);
+      element = isOfBot ? alertWith(about(label, WAITING), t('Cancel'), cancel) : showDialog(label, cancel);
       if (isOfBot) element.lastChild?.remove(); // “Dismiss” would be taken for cancelling
     },
     async reconfirm(warning) {
       if (Date.now() - agreed.atMs < EXPECTED_MS && agreed.dialogs.every((dialog) => dialog.matches(':modal'))) return false;
       hide();
-      if (!await confirmed({ title: t('Do you still want this?'), text: `${t('{activity} had to wait for the connection.', { activity: label })} ${warning}`, action: t('Continue') })) cancel();
+      if (!await confirmed({ title: t('Do you still want this?'), text: `${about(label, t('It had to wait for the connection.'))} ${warning}`, action: t('Continue') })) cancel();
       agreed = { atMs: Date.now(), dialogs: [] };
       return true;
     },
@@ -78,7 +80,7 @@ function notify({ method, label, isOfBot, isAnonymous, cancel }) {
     end(error) {
       own.delete(id);
       store();
-      if (isOfBot && element && error && error.reason !== 'CANCELLED') alertWith(t('{activity} did not work: {reason}.', { activity: label, reason: explain(error) })); // the user may be elsewhere by now
+      if (isOfBot && element && error && error.reason !== 'CANCELLED') alertWith(about(label, t('That did not work: {reason}.', { reason: explain(error) }))); // the user may be elsewhere by now
     },
   };
 }
@@ -91,11 +93,9 @@ async function reportEnded() {
   await new Promise((done) => { setTimeout(done, REPLY_MS); });
   if (tab.isLocked) return;
   const isEnded = (/** @type {Note} */ { id }) => suspects.has(id) && !claimed.has(id);
-  const texts = notes().filter(isEnded).map(({ method = '', label, isSent }) => {
-    const activity = LABELS.get(method) ?? label;
-    return isSent ? t('{activity} may not have happened: the app was closed before a server responded.', { activity })
-      : t('{activity} did not happen: the app was closed before a server responded.', { activity });
-  });
+  const texts = notes().filter(isEnded).map(({ method = '', label, isSent }) => about(LABELS.get(method) ?? label,
+    isSent ? t('This may not have happened: the app was closed before a server responded.')
+      : t('This did not happen: the app was closed before a server responded.')));
   memory.heldCalls = notes().filter((note) => !isEnded(note));
   for (const text of new Set(texts)) alertWith(text);
 }

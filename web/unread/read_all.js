@@ -36,9 +36,10 @@ export const markOf = (place) => ({ sequence: place[0].sequence, count: place.le
 
 /** @param {Parts['channels']} channels */
 function question({ unread, totals }) {
-  const unreadMessages = tn('{count} unread message', '{count} unread messages', unread.reduce((sum, counts) => sum + counts.unread, 0));
+  const count = unread.reduce((sum, counts) => sum + counts.unread, 0);
   return [
-    unread.length > 0 && tn('This clears {unreadMessages} in {count} conversation.', 'This clears {unreadMessages} in {count} conversations.', unread.length, { unreadMessages }),
+    unread.length > 0 && tn('This clears {count} unread message.', 'This clears {count} unread messages.', count),
+    unread.length > 0 && tn('It affects {count} conversation.', 'It affects {count} conversations.', unread.length),
     totals.inbox > 99 ? t('Over 99 messages in your inbox will no longer be new.')
       : totals.inbox > 0 && tn('{count} message in your inbox will no longer be new.', '{count} messages in your inbox will no longer be new.', totals.inbox),
     t('You can undo it afterwards.'),

@@ -193,7 +193,7 @@ test('a bot’s command in an unstarted conversation keeps its text until it has
   await scene.root.call('SetCommands', { botId: 'robot', commands: [{ name: 'deploy' }] }, RETRY);
   const page = await startDirect('dan');
   await say(page, '/deploy now');
-  await see(page, '#send-alerts', 'waiting for a connection');
+  await see(page, '#send-alerts', 'Waiting for a connection');
   assert.equal(await page.inputValue('#composer-text'), '/deploy now');
   await page.reconnect();
   await see(page, '#conversation', /Waiting for robot|robot has not responded/);

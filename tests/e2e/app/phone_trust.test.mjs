@@ -279,7 +279,7 @@ test('any other call waits visibly, can be cancelled, runs once, and is reported
   await page.cut();
   await say(page, '/deploy now');
   await page.keyboard.press('Enter');
-  await see(page, '#send-alerts', 'waiting for a connection');
+  await see(page, '#send-alerts', 'Waiting for a connection');
   await shot(page, 'tunnel-command');
   await page.clock.fastForward(120000);
   await page.reconnect();
@@ -311,7 +311,7 @@ test('any other call waits visibly, can be cancelled, runs once, and is reported
   assert.doesNotMatch(await page.evaluate(() => JSON.stringify([localStorage, sessionStorage])), /top secret/);
   await page.cut();
   await page.reload();
-  await see(page, '#send-alerts', 'Changing your password did not happen');
+  await see(page, '#send-alerts', 'Changing your password – This did not happen');
   await shot(page, 'tunnel-ended');
 });
 

@@ -1,7 +1,7 @@
 // What an admin is told about the servers and the roles.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { roleSentence } from '../../../web/accounts/role_words.js';
+import { roleText } from '../../../web/accounts/role_words.js';
 import { healthOf } from '../../../web/cluster/cluster_health.js';
 
 const health = (role, ...members) => healthOf({
@@ -38,13 +38,13 @@ test('settings that differ are named', () => {
 });
 
 test('a role is described by its permissions, whatever its name', () => {
-  assert.equal(roleSentence({ channels: { '*': ['read', 'send', 'create'] }, conversations: ['create'] }),
-    'Can read, write in and create public channels; start direct messages and private channels.');
-  assert.equal(roleSentence({ channels: { 'team-*': ['read', 'send'], general: ['read', 'send'] } }), 'Can read and write in #general and channels that begin with #team-.');
-  assert.equal(roleSentence({ channels: { '*': ['read'], 'secret-*': [] } }), 'Can read other public channels, but not channels that begin with #secret-.');
-  assert.match(roleSentence({ cluster: ['backup'] }), /including private conversations/);
-  assert.match(roleSentence({ conversations: ['access'] }), /everybody’s private conversations/);
-  assert.match(roleSentence({ cluster: ['users'] }), /full control/);
-  assert.equal(roleSentence({ kv: { 'app/*': ['read'] } }), 'Can read data that programs store here.');
-  assert.equal(roleSentence({ channels: { '*': [] }, kv: {}, cluster: [] }), 'Allows nothing by itself.');
+  assert.equal(roleText({ channels: { '*': ['read', 'send', 'create'] }, conversations: ['create'] }),
+    'Public channels: read, write, create. Can start direct messages and private channels.');
+  assert.equal(roleText({ channels: { 'team-*': ['read', 'send'], general: ['read', 'send'] } }), '#general: read, write. Channels that begin with #team-: read, write.');
+  assert.equal(roleText({ channels: { '*': ['read'], 'secret-*': [] } }), 'Channels that begin with #secret-: no access. Other public channels: read.');
+  assert.match(roleText({ cluster: ['backup'] }), /including private conversations/);
+  assert.match(roleText({ conversations: ['access'] }), /everybody’s private conversations/);
+  assert.match(roleText({ cluster: ['users'] }), /full control/);
+  assert.equal(roleText({ kv: { 'app/*': ['read'] } }), 'Can read data that programs store here.');
+  assert.equal(roleText({ channels: { '*': [] }, kv: {}, cluster: [] }), 'Allows nothing by itself.');
 });

@@ -36,6 +36,27 @@ test("the browser's language is stored once, the menu's choice follows the accou
   await see(other, '#login-form', translated('ja', 'Username'));
 });
 
+test('a draft and an unsent message outlast a change of language, and the message arrives once', async () => {
+  await scene.root.call('CreateChannel', { channelId: 'drafts' }, RETRY);
+  const dee = await scene.team.register((await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code, 'dee');
+  const page = await scene.open(dee, '#drafts', { locale: 'en-US' });
+  await dee.call('JoinChannel', { channelId: 'drafts' }, RETRY);
+  let isStalled = true;
+  await interceptCalls(page, ({ method }) => isStalled && method.startsWith('SendMessage'));
+  await page.fill('#composer-text', 'on its way');
+  await page.press('#composer-text', 'Enter');
+  await see(page, '#outbox', 'on its way');
+  await page.fill('#composer-text', 'half a thought');
+  await choose(page, 'Deutsch');
+  await speaks(page, 'de');
+  isStalled = false;
+  await page.reload();
+  await see(page, '#messages', 'on its way');
+  assert.equal(await page.inputValue('#composer-text'), 'half a thought');
+  const { messages } = await dee.call('ReadHistory', { channelId: 'drafts' }, RETRY);
+  assert.equal(messages.filter(({ authorId }) => authorId === 'dee').length, 1);
+});
+
 test('a translation is text, a missing one is English, and a name cannot pass for a translated label', async () => {
   await scene.root.call('SetProfile', { displayName: 'Netzhаken' }, RETRY); // with a Cyrillic а
   const page = await scene.open(scene.bob, '#general', { locale: 'de' });

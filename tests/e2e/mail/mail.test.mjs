@@ -74,7 +74,7 @@ describe('mail', needsRelay(), () => {
     assert.deepEqual(await rows(), [...leftOut, 'UMA@x.test: ', 'gone@x.test: ', 'maya@x.test: has an account', 'sm@x.test: ']);
     await checkScreen(page, 'invite-list', '#admin-dialog');
     await send.click();
-    await page.getByText('2 sent, 1 failed, 4 left out.').waitFor();
+    await page.getByText('2 sent. 1 failed. 4 left out.').waitFor();
     assert.deepEqual(await rows(), [...leftOut, 'UMA@x.test: sent', 'gone@x.test: failed', 'maya@x.test: has an account', 'sm@x.test: sent']);
     assert.match(await page.textContent('.mailing li'), /<b>no such user<\/b>/);
     assert.match(linkIn(await relay.next('uma@x.test')), /&user=uma$/);
@@ -95,7 +95,7 @@ describe('mail', needsRelay(), () => {
     await page.fill('#invite-addresses', pasted);
     await relay.rule({ at: 'MAIL', reply: '454 4.7.0 slow down', times: 1 });
     await page.getByRole('button', { name: 'Send 1 invite' }).click();
-    await page.getByText('1 sent, 6 left out.').waitFor();
+    await page.getByText('1 sent. 6 left out.').waitFor();
     assert.deepEqual([relay.to('gone@x.test').length, relay.to('sm@x.test').length], [1, 1]);
   });
 
@@ -113,7 +113,7 @@ describe('mail', needsRelay(), () => {
     await checkScreen(page, 'unclaimed', '#admin-dialog');
     await page.locator('#admin-dialog').getByRole('searchbox').fill('uma uncl');
     await page.getByRole('button', { name: 'Mail links to all…' }).click();
-    await page.getByText('0 invites to send, 1 left out.').waitFor();
+    await page.getByText('0 invites to send. 1 left out.').waitFor();
     await page.locator('#claim-mail-dialog').getByLabel('Also mail those').check();
     await page.getByText('1 invite to send.').waitFor();
     await checkScreen(page, 'claim-mails', '#claim-mail-dialog');

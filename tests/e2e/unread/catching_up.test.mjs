@@ -66,7 +66,7 @@ test('what is unread is at the top, and the badge counts mentions', async () => 
 
 test('"Mark all as read" asks first, and its undo brings back mentions and threads on both devices', async () => {
   await press(laptop, 'Mark all as read');
-  await see(laptop, '#confirm-text', '134 unread messages in 3 conversations. 4 messages in your inbox');
+  await see(laptop, '#confirm-text', '134 unread messages. It affects 3 conversations. 4 messages in your inbox');
   await press(laptop, 'Cancel');
   await readAll(laptop);
   await shows('0 0');
