@@ -142,7 +142,7 @@ struct mail_change {
     struct bytes purpose;
     struct bytes error;
 };
-#define MAIL_CHANGE_BYTES_MAX 1024
+#define MAIL_CHANGE_BYTES_MAX (MAIL_NOTICE_BYTES_MAX + 1024)
 
 void mail_change_encode(const struct mail_change *change, struct buf *out);
 /* Appends the whole command. */

@@ -101,16 +101,17 @@ describe('unsent resets and notices', { ...needsRelay(), concurrency: true }, ()
   });
 
   test('a notice outlasts a kill also in a language of many bytes, with long names and addresses', async (t) => {
-    const { relay, team, node, sessions, call } = await open(t, { size: 1 }, ['ann']);
+    const userId = 'a'.repeat(32);
+    const { relay, team, node, sessions, call } = await open(t, { size: 1 }, [userId]);
     const addresses = ['old', 'new'].map((name) => `${name.padEnd(64, 'x')}@${`${'d'.repeat(55)}.`.repeat(3)}example.com`);
     const codeFor = async (email) => {
-      await call(sessions.ann, 'SetEmail', { email, password: PASSWORD });
+      await call(sessions[userId], 'SetEmail', { email, password: PASSWORD });
       return codeIn(await relay.next(email), 'confirm');
     };
     await team.call(team.root, 'SetOrganization', { name: '会'.repeat(42) });
     await call({}, 'ConfirmEmail', { code: await codeFor(addresses[0]) });
     const code = await codeFor(addresses[1]);
-    await call(sessions.ann, 'SetNotifications', { settings: { language: 'ja' } });
+    await call(sessions[userId], 'SetNotifications', { settings: { language: 'ja' } });
     await relay.rule(DEFER);
     await call({}, 'ConfirmEmail', { code });
     await node.process.stop('SIGKILL');
