@@ -7,8 +7,11 @@
 
 struct model {
     raft_index lives[TEAM_BOTS];
-    bool may_yield[TEAM_BOTS]; /* an import has since named the channel, as an admin's renaming does
-                                */
+    bool may_yield[TEAM_BOTS]; /* an import has since approved another name for the channel */
+    struct {
+        raft_index life;
+        struct name_digest digest;
+    } approvals[TEAM_CHANNELS];
 };
 
 static bool generate(void *context, struct team_draft *draft)
@@ -28,15 +31,32 @@ static bool generate(void *context, struct team_draft *draft)
     return draft->state->has_bot[bot];
 }
 
+/* An import approves the name that it states, if the channel has it. */
+static void follow_import(struct model *model, const struct team_entry *entry)
+{
+    const struct channel_info *channel = &entry->after->channels[entry->channel];
+    const raft_index life = team_life(channel);
+    const struct name_digest digest = name_digest_of(entry->command.name);
+    const bool is_repeated =
+        model->approvals[entry->channel].life == life &&
+        memcmp(&model->approvals[entry->channel].digest, &digest, sizeof(digest)) == 0;
+    if (is_repeated || !bytes_equal(bytes_of_text(channel->name), entry->command.name)) {
+        return;
+    }
+    model->approvals[entry->channel].life = life;
+    model->approvals[entry->channel].digest = digest;
+    for (int bot = 0; bot < TEAM_BOTS; bot++) {
+        model->may_yield[bot] |= life == model->lives[bot];
+    }
+}
+
 static void follow(void *context, const struct team_entry *entry)
 {
     struct model *model = context;
     struct name_change change;
-    const bool is_import = entry->command.kind == COMMAND_IMPORT_CHANNEL &&
-                           entry->result.outcome == COMMAND_OK && entry->channel != TEAM_NONE;
-    for (int bot = 0; is_import && bot < TEAM_BOTS; bot++) {
-        model->may_yield[bot] |=
-            team_life(&entry->after->channels[entry->channel]) == model->lives[bot];
+    if (entry->command.kind == COMMAND_IMPORT_CHANNEL && entry->result.outcome == COMMAND_OK &&
+        entry->channel != TEAM_NONE) {
+        follow_import(model, entry);
     }
     if (entry->command.kind != COMMAND_CHANNEL_NAME || entry->result.outcome != COMMAND_OK) {
         return;
