@@ -53,6 +53,7 @@ test('no screen has English or a text that is cut off', { ...needsRelay(), ...ne
   const known = new Set(declaredScreens());
   const visited = new Set();
   const failures = await walkScreens(browser, { tag: 'de', catalog: pseudoCatalog(), device: SMALL_PHONE }, async (name, page) => {
+    await page.evaluate(() => document.documentElement.style.setProperty('--font', '"Noto Sans"'));
     for (const finding of await inspect(page)) if (!firstScreenOf.has(finding)) firstScreenOf.set(finding, name);
     const [tabs, open] = await page.evaluate((selectors) => selectors.map((selector) => [...document.querySelectorAll(selector)].map(({ id }) => id)),
       ['[role=tab]', 'dialog[open], .side-panel:not([hidden]), [role=tab][aria-selected=true]']);
