@@ -1287,6 +1287,19 @@ export class Client {
     if (previous && previous !== clusterId) this.#changeCluster(previous, clusterId);
   }
 
+  // A connection from before the first election has results now, which a restore would outdate. Only hello has the id.
+  #learnCluster() {
+    if (this.#options[ANONYMOUS] || this.#anonymousClients.size > 0) return;
+    const socket = this.#socket;
+    const client = new Client([this.url], { ...this.#options, [ANONYMOUS]: true });
+    this.#anonymousClients.add(client);
+    client.on('state', ({ state }) => {
+      if (state === 'connecting' || !this.#anonymousClients.delete(client)) return;
+      client.close();
+      if (this.#socket === socket) this.#checkCluster(client.#clusterId);
+    });
+  }
+
   #changeCluster(previous, current) {
     this.#rejectAll(this.#clusterChangedError(previous, current), true);
     this.#emit('clusterChanged', { previous, current });
@@ -1611,6 +1624,7 @@ export class Client {
     if (!call) return;
     if (!error) {
       if (isTimed(call)) this.#measure(call);
+      if (!this.#clusterId && this.#leader?.hasQuorum) this.#learnCluster();
       if (unchanged) {
         call.resolve({ isChanged: false, tag: call.tag });
         return;

@@ -394,6 +394,24 @@ test('a restored node that has no cluster id yet gets nothing that was meant for
   await assert.rejects(deletion, { reason: 'CLUSTER_CHANGED' });
 });
 
+test('a client that connected before the first election notices a restore, also without a subscription', async () => {
+  const network = new Network();
+  Object.assign(network.hello, { clusterId: '', hasQuorum: false });
+  const { client } = await opened('ws://a/ws', { network });
+  const [socket] = network.sockets;
+  Object.assign(network.hello, { clusterId: 'c1', hasQuorum: true });
+  socket.notify('leader', { role: 'follower', leaderId: 'node2', hasQuorum: true });
+  const read = client.call('ReadHistory', { channelId: 'general' });
+  socket.answer(await network.request('ReadHistory'), {});
+  await read;
+  await until('the cluster id', () => client.clusterId === 'c1');
+  assert.deepEqual(network.sockets.map(({ isClosed }) => isClosed), [false, true]);
+  const change = new Promise((done) => { client.on('clusterChanged', done); });
+  network.hello.clusterId = 'c2';
+  socket.drop();
+  assert.deepEqual(await change, { previous: 'c1', current: 'c2' });
+});
+
 test('a remembered cluster id is compared with the first hello', async () => {
   const { client } = setup('ws://a/ws', { clusterId: 'c0' });
   const change = await new Promise((done) => { client.on('clusterChanged', done); });
