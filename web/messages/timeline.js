@@ -873,7 +873,7 @@ export class Timeline extends EventTarget {
     if (this.#range.first > this.firstKept) return outage.isOn ? t('Earlier messages are not kept on this device. They will load when the connection is back.') : t('Loading earlier messages…');
     const from = this.#visibleFrom();
     if (from > 1 && from >= this.firstKept) return t('Messages from before you joined are not visible to you.');
-    if (this.#items.length === 0) return this.#reachesEnd ? t('No message yet. Write the first one.') : t('Loading…');
+    if (this.#items.length === 0) return this.#reachesEnd ? t('No message yet.') : t('Loading…');
     if (this.firstKept > 1) return t('Earlier messages are no longer kept.');
     return this.#channelOf(this.#channelId)?.isDirect ? t('This is where the conversation begins.') : t('This is where the channel begins.');
   }

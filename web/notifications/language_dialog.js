@@ -7,9 +7,10 @@ import { make } from '../lib/dom.js';
 import { download } from '../lib/download.js';
 import { isTooOld } from '../lib/errors.js';
 import { CALL_OPTIONS, field, form, select } from '../lib/forms.js';
-import { withNote } from '../lib/on_demand.js';
 import { loadSettings } from './hours.js';
 import { ONLY_HERE } from './language.js';
+
+const CATALOG_PATIENCE_MS = 10000; // only the node that has served the page has it, and that may be down
 
 /** @type {(client: import('../raftogram.js').Client, tag: string) => Promise<boolean>} False during an upgrade. */
 async function storeInAccount(client, tag) {
@@ -31,8 +32,10 @@ export function openLanguageDialog(client, hasAccount) {
     const tag = choice.value;
     const isShared = hasAccount && await storeInAccount(client, tag);
     if (!storeTag(isShared ? tag : tag + ONLY_HERE)) throw new Error(t('This browser does not let the site store the language. Allow site data and try again.'));
-    if (tag !== 'en') await withNote(download(catalogUrl(tag)));
+    const isReady = tag === 'en' || await Promise.race([download(catalogUrl(tag)), new Promise((done) => { setTimeout(done, CATALOG_PATIENCE_MS); })]);
+    if (!isReady) return t('Your choice is saved, but the language cannot be loaded right now. It applies at a later start.');
     if (dialog.open) window.location.reload();
+    return '';
   }
   const dialog = openDialog('language-dialog', t('Language'), form({ id: 'language-form', submit: t('Save and reload'), action },
     field(t('Language'), choice, hasAccount ? t('for all your devices, notifications and mail') : t('for this browser')),

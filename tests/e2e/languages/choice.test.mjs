@@ -57,6 +57,16 @@ test('a draft and an unsent message outlast a change of language, and the messag
   assert.equal(messages.filter(({ authorId }) => authorId === 'dee').length, 1);
 });
 
+test('a language whose catalog cannot be loaded is saved, and the dialog says so', async () => {
+  const eve = await scene.team.register((await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code, 'eve');
+  const page = await scene.open(eve, '', { locale: 'en-US' });
+  await page.clock.install();
+  await page.route('**/ja.json', () => page.clock.fastForward(10000));
+  await choose(page, '日本語');
+  await see(page, '#language-form', 'Your choice is saved');
+  assert.equal(await languageOf(eve), 'ja');
+});
+
 test('a translation is text, a missing one is English, and a name cannot pass for a translated label', async () => {
   await scene.root.call('SetProfile', { displayName: 'Netzhаken' }, RETRY); // with a Cyrillic а
   const page = await scene.open(scene.bob, '#general', { locale: 'de' });
