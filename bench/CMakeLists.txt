@@ -5,7 +5,7 @@ list(FILTER SOURCES EXCLUDE REGEX "main\\.c$")
 raftogram_module(bench
   SOURCES ${SOURCES}
   DEPS rpc proto base
-  LIBS PkgConfig::JANSSON PkgConfig::OPENSSL_BENCH)
+  LIBS PkgConfig::JANSSON PkgConfig::OPENSSL_BENCH PkgConfig::NGHTTP2)
 target_include_directories(raftogram_bench PUBLIC ${CMAKE_SOURCE_DIR})
 
 add_executable(raftogram-bench load/main.c)

@@ -16,6 +16,7 @@
 
 enum kind {
     KIND_GRPC,
+    KIND_LEAN,
     KIND_PUBLISH,
     KIND_NATS,
     KIND_WEBSOCKET,
@@ -33,6 +34,7 @@ struct work {
 
 static const struct work works[] = {
     {"send", KIND_GRPC, GRPC_SEND, false},
+    {"lean-send", KIND_LEAN, 0, false},
     {"send-batch", KIND_GRPC, GRPC_SEND_BATCH, false},
     {"publish", KIND_PUBLISH, 0, false},
     {"history", KIND_GRPC, GRPC_HISTORY, false},
@@ -99,6 +101,8 @@ static int create_target(const struct work *work, const struct options *options,
     switch (work->kind) {
     case KIND_GRPC:
         return grpc_target_create(options, (enum grpc_work)work->detail, target);
+    case KIND_LEAN:
+        return lean_target_create(options, target);
     case KIND_PUBLISH:
         return publish_target_create(options, target);
     case KIND_NATS:

@@ -1,30 +1,25 @@
 /* The text protocol of NATS over TCP: publishing to a JetStream stream with acknowledgement, and
  * plain publishing. One thread reads all connections. The thread that starts an operation writes.
  */
-#include "base/address.h"
 #include "base/buf.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/errors.h"
 #include "base/thread.h"
 #include "bench/load/targets.h"
+#include "bench/load/tcp.h"
 
-#include <arpa/inet.h>
-#include <errno.h>
-#include <netinet/tcp.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
 
 #define IN_FLIGHT_PER_CONNECTION 64u
 #define NATS_CONNECTIONS_MAX (ADDRESSES_MAX * 16)
-#define READ_BYTES 65536u
 #define LINE_BYTES_MAX 65536u /* INFO may be long */
 #define POLL_MS 20
 #define REQUEST_NS NS_PER_S
@@ -34,9 +29,9 @@
 #define PREPARE_TOKEN "prepare"
 
 struct connection {
-    int fd; /* -1: none; written under the lock */
+    struct tcp tcp;
     const char *address;
-    pthread_mutex_t lock; /* of out and of writing */
+    pthread_mutex_t lock; /* of tcp and out */
     struct buf out;
     struct buf in; /* the reader's */
 };
@@ -64,42 +59,10 @@ static uint64_t now_ns(void)
 
 /* ---- connections ---- */
 
-static int dial(const char *text)
-{
-    struct address address;
-    if (address_split(text, &address, NULL) != 0) {
-        return -1;
-    }
-    struct sockaddr_in where = {.sin_family = AF_INET, .sin_port = htons(address.port)};
-    if (inet_pton(AF_INET, address.host, &where.sin_addr) != 1) {
-        return -1;
-    }
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd < 0) {
-        return -1;
-    }
-    if (connect(fd, (struct sockaddr *)&where, sizeof(where)) != 0) {
-        close(fd);
-        return -1;
-    }
-    int one = 1;
-    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
-    return fd;
-}
-
 /* Under the connection's lock. */
 static void write_out(struct connection *connection)
 {
-    size_t sent = 0;
-    while (connection->fd >= 0 && sent < connection->out.size) {
-        ssize_t count = send(connection->fd, connection->out.data + sent,
-                             connection->out.size - sent, MSG_NOSIGNAL);
-        if (count < 0 && errno != EINTR) {
-            break; /* the reader notices the end of the connection */
-        }
-        sent += count > 0 ? (size_t)count : 0;
-    }
-    buf_reset(&connection->out);
+    tcp_write(&connection->tcp, &connection->out);
 }
 
 static void flush_all(struct nats_target *target)
@@ -114,15 +77,17 @@ static void flush_all(struct nats_target *target)
 
 static void connect_missing(struct nats_target *target)
 {
+    const char *password = target->options->authorization;
     for (size_t i = 0; i < target->connection_count; i++) {
         struct connection *connection = &target->connections[i];
         pthread_mutex_lock(&connection->lock);
-        if (connection->fd < 0) {
-            connection->fd = dial(connection->address);
+        if (connection->tcp.fd < 0 &&
+            tcp_open(&connection->tcp, connection->address, target->options->ca, NULL) == 0) {
             buf_printf(&connection->out,
                        "CONNECT {\"verbose\":false,\"pedantic\":false,\"lang\":\"c\","
-                       "\"version\":\"1\",\"protocol\":1}\r\nSUB _INBOX.bench%d.%zu.* 1\r\n",
-                       (int)getpid(), i);
+                       "\"version\":\"1\",\"protocol\":1,\"user\":\"bench\",\"pass\":\"%s\"}\r\n"
+                       "SUB _INBOX.bench%d.%zu.* 1\r\n",
+                       password != NULL ? password : "", (int)getpid(), i);
             write_out(connection);
         }
         pthread_mutex_unlock(&connection->lock);
@@ -210,8 +175,7 @@ static size_t handle_one(struct nats_target *target, struct connection *connecti
 static void lose_connection(struct nats_target *target, struct connection *connection)
 {
     pthread_mutex_lock(&connection->lock);
-    close(connection->fd);
-    connection->fd = -1;
+    tcp_close(&connection->tcp);
     buf_reset(&connection->out);
     pthread_mutex_unlock(&connection->lock);
     buf_reset(&connection->in);
@@ -229,11 +193,10 @@ static void lose_connection(struct nats_target *target, struct connection *conne
 
 static void read_connection(struct nats_target *target, struct connection *connection)
 {
-    void *room = buf_extend(&connection->in, READ_BYTES);
-    CHECK(room != NULL);
-    ssize_t count = recv(connection->fd, room, READ_BYTES, MSG_DONTWAIT);
-    connection->in.size -= READ_BYTES - (count > 0 ? (size_t)count : 0);
-    if (count == 0 || (count < 0 && errno != EAGAIN && errno != EINTR)) {
+    pthread_mutex_lock(&connection->lock);
+    const int rc = tcp_read(&connection->tcp, &connection->in);
+    pthread_mutex_unlock(&connection->lock);
+    if (rc != 0) {
         lose_connection(target, connection);
         return;
     }
@@ -258,7 +221,7 @@ static void *run_reader(void *context)
     while (!target->is_ending) {
         for (size_t i = 0; i < target->connection_count; i++) {
             pthread_mutex_lock(&target->connections[i].lock);
-            fds[i] = (struct pollfd){.fd = target->connections[i].fd, .events = POLLIN};
+            fds[i] = (struct pollfd){.fd = target->connections[i].tcp.fd, .events = POLLIN};
             pthread_mutex_unlock(&target->connections[i].lock);
         }
         if (poll(fds, target->connection_count, POLL_MS) <= 0) {
@@ -292,7 +255,7 @@ static void nats_start(struct target *base, struct operation *operation)
         pthread_mutex_unlock(&target->lock);
     }
     pthread_mutex_lock(&connection->lock);
-    bool is_connected = connection->fd >= 0;
+    bool is_connected = connection->tcp.fd >= 0;
     if (is_connected && is_acknowledged) {
         buf_printf(&connection->out, "PUB %s.messages _INBOX.bench%d.%zu.%u %u\r\n",
                    target->options->channel, (int)getpid(), place, operation->index,
@@ -333,7 +296,7 @@ static bool request(struct nats_target *target, const char *subject, const char 
     for (size_t i = 0; i < target->connection_count; i++) {
         struct connection *connection = &target->connections[i];
         pthread_mutex_lock(&connection->lock);
-        bool is_connected = connection->fd >= 0;
+        bool is_connected = connection->tcp.fd >= 0;
         if (is_connected) {
             buf_printf(&connection->out,
                        "PUB %s _INBOX.bench%d.%zu." PREPARE_TOKEN " %zu\r\n%s\r\n", subject,
@@ -366,7 +329,7 @@ static int nats_prepare(struct target *base, uint64_t deadline_ns)
     char body[2 * CHANNEL_BYTES_MAX + 128];
     if (target->work == NATS_CORE) {
         connect_missing(target);
-        return target->connections[0].fd >= 0 ? 0 : ERR_TIMEOUT;
+        return target->connections[0].tcp.fd >= 0 ? 0 : ERR_TIMEOUT;
     }
     snprintf(subject, sizeof(subject), "$JS.API.STREAM.CREATE.%s", channel);
     snprintf(body, sizeof(body),
@@ -394,9 +357,7 @@ static void nats_free(struct nats_target *target)
 {
     for (size_t i = 0; i < target->connection_count; i++) {
         struct connection *connection = &target->connections[i];
-        if (connection->fd >= 0) {
-            close(connection->fd);
-        }
+        tcp_close(&connection->tcp);
         buf_finish(&connection->out);
         buf_finish(&connection->in);
         pthread_mutex_destroy(&connection->lock);
@@ -435,7 +396,7 @@ int nats_target_create(const struct options *options, enum nats_work work, struc
     size_t wanted = per_address * options->address_count;
     for (size_t i = 0; i < wanted && i < NATS_CONNECTIONS_MAX; i++) {
         struct connection *connection = &target->connections[target->connection_count++];
-        connection->fd = -1;
+        connection->tcp.fd = -1;
         connection->address = options->addresses[i % options->address_count];
         pthread_mutex_init(&connection->lock, NULL);
     }

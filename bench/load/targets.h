@@ -19,6 +19,10 @@ enum grpc_work {
 /* Unary gRPC calls, to our nodes or to etcd. Errors: ERR_NOMEM, ERR_IO. */
 int grpc_target_create(const struct options *options, enum grpc_work work, struct target **out);
 
+/* SendMessage with little CPU time, to a channel that exists. Errors: ERR_INVALID (the payload or
+ * the authorization is too long for it), ERR_IO. */
+int lean_target_create(const struct options *options, struct target **out);
+
 /* Frames over Messenger.Publish: each operation is a frame, done when it is acknowledged. Errors:
  * ERR_NOMEM, ERR_IO. */
 int publish_target_create(const struct options *options, struct target **out);

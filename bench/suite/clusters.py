@@ -320,6 +320,8 @@ class Centrifugo(Cluster):
 class Nats(Cluster):
     name = "nats"
     ports_per_node = 3  # clients, between nodes, WebSocket
+    tls: ssl.SSLContext | None = None
+    password = ""
 
     def __init__(self, folder, program, sync_interval=None):
         if sync_interval is not None:
@@ -349,18 +351,20 @@ class Nats(Cluster):
         for index in range(len(self.processes)):
             if self.processes[index].poll() is not None:
                 continue
-            name = stream_info(self.ports[index][0]).get("cluster", {}).get("leader")
+            name = stream_info(self.ports[index][0], self.tls, self.password).get("cluster", {}).get("leader")
             if name is not None:
                 return int(name.removeprefix("node")) - 1
         return None
 
 
-def stream_info(port, stream="bench"):
+def stream_info(port, tls, password, stream="bench"):
     """What JetStream says of the stream, asked for in NATS's own protocol; empty without a response."""
     try:
-        with socket.create_connection((HOST, port), timeout=1) as connection:
+        with socket.create_connection((HOST, port), timeout=1) as plain, \
+                tls.wrap_socket(plain, server_hostname=HOST) if tls else plain as connection:
             connection.settimeout(1)
-            connection.sendall(b'CONNECT {"verbose":false,"pedantic":false}\r\n'
+            connection.sendall(b'CONNECT {"verbose":false,"pedantic":false,"user":"bench","pass":"' +
+                               password.encode() + b'"}\r\n'
                                b"SUB bench.info 1\r\n"
                                b"PUB $JS.API.STREAM.INFO." + stream.encode() +
                                b" bench.info 0\r\n\r\n")

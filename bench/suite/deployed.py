@@ -1,33 +1,41 @@
-"""The section `init-write`: sends to a cluster whose configuration is what `raftogramctl init` writes."""
+"""The section `init-write`: sends to a cluster whose configuration is what `raftogramctl init` writes. The same client
+sends to one without search and to a plain one, and NATS runs with TLS, a password and syncing."""
 
+import contextlib
 import pathlib
+import secrets
 import ssl
 import subprocess
+import time
+from collections.abc import Callable
 
 import clusters
 import measure
-import search
-from clusters import HOST, Failure
+from clusters import HOST, NODES, Failure
 from connection_clients import Result
 from plain_clients import Service
 from zipf_text import ZipfText
 
-IN_FLIGHT = (64, 256)
+IN_FLIGHT = 256
 SECONDS_MIN = 5  # so that indexing and the stores' flushes compete with the sends
-TEXT_MESSAGES = 200_000
+TEXT_MESSAGES = 400_000
+SEARCH_SECONDS_MAX = 120
+
+
+def run_init(daemon: str, folder: pathlib.Path, nodes: list[str]) -> None:
+    ctl = pathlib.Path(daemon).with_name("raftogramctl")
+    ended = subprocess.run([ctl, "init", folder, *nodes], capture_output=True, text=True, check=False)
+    if ended.returncode != 0:
+        raise Failure(ended.stderr.strip())
 
 
 class Initialized(clusters.Raftogram):
     ports_per_node = 4  # gRPC, HTTP, between nodes, IRC
 
     def configure(self, settings: str) -> None:
-        nodes = [f"node{number}={HOST}:{raft},{grpc},{http},{irc}"
-                 for number, (grpc, http, raft, irc) in enumerate(self.ports, 1)]
-        ctl = pathlib.Path(self.daemon).with_name("raftogramctl")
-        ended = subprocess.run([ctl, "init", self.folder / "cluster", *nodes], capture_output=True, text=True,
-                               check=False)
-        if ended.returncode != 0:
-            raise Failure(ended.stderr.strip())
+        run_init(self.daemon, self.folder / "cluster",
+                 [f"node{number}={HOST}:{raft},{grpc},{http},{irc}"
+                  for number, (grpc, http, raft, irc) in enumerate(self.ports, 1)])
         self.ca_file = self.folder / "cluster" / "ca.pem"
         self.tls = ssl.create_default_context(cafile=self.ca_file)
 
@@ -41,37 +49,108 @@ class Initialized(clusters.Raftogram):
         return [self.daemon, "-config", "raftogram.yaml"]
 
 
+class Unindexed(Initialized):
+    def configure(self, settings: str) -> None:
+        super().configure(settings)
+        for index in range(NODES):
+            path = self.work_dir(index) / "raftogram.yaml"
+            before, after = path.read_text().split("search:\n  enabled: true")
+            path.write_text(f"{before}search:\n  enabled: false{after}")
+
+
+class SecureNats(clusters.Nats):
+    """With the certificates of `init`, for clients and between the nodes."""
+
+    def __init__(self, folder: pathlib.Path, program: str, daemon: str) -> None:
+        super().__init__(folder, program, "always")  # type: ignore[no-untyped-call]
+        keys = self.folder / "keys"
+        run_init(daemon, keys, [f"node{number}={HOST}:{raft},{grpc},{http}"
+                                for number, (grpc, http, raft) in enumerate(self.ports, 1)])
+        self.ca_file, self.password = keys / "ca.pem", secrets.token_hex(16)
+        self.tls = ssl.create_default_context(cafile=self.ca_file)
+        for path in self.folder.glob("*.conf"):
+            tls = keys / path.stem / "tls"
+            for_routes = (f'cert_file: "{tls}/node.pem", key_file: "{tls}/node.key", ca_file: "{tls}/nodes-ca.pem", '
+                          "insecure: true")  # the certificate names the node, and not its address
+            for_clients = f'cert_file: "{tls}/server.pem", key_file: "{tls}/server.key", handshake_first: true'
+            path.write_text(path.read_text().replace("name: bench,", f"name: bench, tls {{ {for_routes} }},") +
+                            f'tls {{ {for_clients} }}\nauthorization {{ user: bench, password: "{self.password}" }}\n')
+
+
+def write_text(folder: pathlib.Path) -> pathlib.Path:
+    path = folder / "text"
+    if not path.exists():
+        path.write_bytes(b" ".join(ZipfText().messages(TEXT_MESSAGES)))
+    return path
+
+
+def measure_sends(cluster: clusters.Cluster, send: Callable[[], Result], settle: Callable[[], float]) -> Result:
+    """`settle` returns for how many seconds the last message could not be found yet. The rate includes them."""
+    def run() -> Result:
+        result = send()
+        if result["outcomes"]["ok"] != sum(result["outcomes"].values()):
+            raise Failure(f"sends failed: {result.get('firstError', result['outcomes'])}")
+        del result["gaps"]
+        rate = result["messages"] * result["measuredSeconds"] / (result["measuredSeconds"] + settle())
+        return {**result, "accepted": result["messages"], "messages": rate, "throughput": rate}
+
+    return dict(measure.with_cpu(cluster, cluster.await_leader(), run))
+
+
 class Deployment:
     """The caller stops `cluster`."""
 
-    def __init__(self, folder: pathlib.Path, daemon: str, system: str) -> None:
-        self.system = system
-        self.cluster = Initialized(folder, daemon, f"{system}-init")
+    KINDS = {"init-write": Initialized, "unindexed-write": Unindexed, "plain-write": clusters.Raftogram}
+
+    def __init__(self, folder: pathlib.Path, daemon: str, system: str, work: str) -> None:
+        self.system, self.work = system, work
+        self.cluster = self.KINDS[work](folder, daemon, f"{system}-{work}")
         self.service = Service(self.cluster)
-        self.text_file = self.cluster.folder / "text"
-        self.token = self.channel = ""
+        self.flags: list[object] = ["-text-file", write_text(folder)]
+        self.token = ""
 
-    def start(self) -> None:
-        self.text_file.write_bytes(b" ".join(ZipfText().messages(TEXT_MESSAGES)))
+    def start(self, _: measure.Bench) -> None:
         self.service.start()
-        code = (self.cluster.work_dir(0) / "setup-code").read_text().strip()
-        self.token, self.channel = self.service.register_admin(code)
+        if isinstance(self.cluster, Initialized):
+            code = (self.cluster.work_dir(0) / "setup-code").read_text().strip()
+            self.token, channel = self.service.register_admin(code)
+            self.flags += ["-ca", self.cluster.ca_file, "-authorization", f"Bearer {self.token}", "-channel", channel]
+        else:
+            with contextlib.closing(self.service.client()) as client:
+                client.call("CreateChannel", {"channelId": "bench"})
 
-    def load(self, bench: measure.Bench, in_flight: int, seconds: float, size: int) -> Result:
-        """Sends with a session to a private channel. The CPU time runs until all is in the store and indexed."""
-        leader = self.cluster.await_leader()
-        indexed = int(max(self.service.metrics("search_indexed_total", self.token)))
+    def settle(self) -> float:
+        """Waits until a search is complete on each node, and then for the stores."""
+        begin = time.monotonic()
+        for node in range(NODES if self.work == "init-write" else 0):
+            with contextlib.closing(self.service.client(self.token, node)) as client:
+                while client.call("SearchMessages", {"query": "nothing", "limit": 1}).get("isPartial"):
+                    if time.monotonic() > begin + SEARCH_SECONDS_MAX:
+                        raise Failure(f"searches were still partial after {SEARCH_SECONDS_MAX} s")
+        seconds = time.monotonic() - begin
+        self.service.await_flush(self.token)
+        return seconds
 
-        def send() -> Result:
-            result = bench.run("send", "-to", self.cluster.address(leader), "-ca", self.cluster.ca_file,
-                               "-authorization", f"Bearer {self.token}", "-channel", self.channel,
-                               "-text-file", self.text_file, "-size", size, "-in-flight", in_flight,
-                               "-seconds", seconds, "-warmup", 0, seconds=seconds + 90)
-            if result["outcomes"]["ok"] != sum(result["outcomes"].values()):
-                raise Failure(f"sends failed: {result.get('firstError', result['outcomes'])}")
-            self.service.await_flush(self.token)
-            search.await_index(self.service, self.token, indexed + result["outcomes"]["ok"])
-            del result["gaps"]
-            return dict(result)
+    def load(self, bench: measure.Bench, flags: list[object]) -> Result:
+        to = self.cluster.address(self.cluster.await_leader())
+        result = measure_sends(self.cluster, lambda: bench.run("lean-send", "-to", to, *self.flags, *flags),
+                               self.settle)
+        return {**result, "system": self.system, "work": self.work}
 
-        return {**measure.with_cpu(self.cluster, leader, send), "system": self.system, "work": "init-write"}
+
+class NatsDeployment:
+    system, work = "nats-secure", "init-write"
+
+    def __init__(self, folder: pathlib.Path, program: str, daemon: str) -> None:
+        self.cluster = SecureNats(folder / self.system, program, daemon)
+        self.flags = ["-ca", self.cluster.ca_file, "-authorization", self.cluster.password]
+
+    def start(self, bench: measure.Bench) -> None:
+        self.cluster.start()
+        bench.run("nats-first-write", "-to", self.cluster.addresses(), *self.flags)
+
+    def load(self, bench: measure.Bench, flags: list[object]) -> Result:
+        to = self.cluster.address(self.cluster.await_leader())
+        result = measure_sends(self.cluster, lambda: bench.run("nats-publish", "-to", to, *self.flags, *flags),
+                               lambda: 0)
+        return {**result, "system": self.system, "work": self.work}

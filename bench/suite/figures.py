@@ -10,6 +10,7 @@ from collections.abc import Callable, Sequence
 import goals
 import report
 from connection_clients import Result
+from deployed import IN_FLIGHT
 from report import group
 
 WIDTH = 120
@@ -213,6 +214,10 @@ class Figures:
     def fanout_against(self, peer: str, rate: int, *path: str) -> float | None:
         return ratio(self.fanout("raftogram", rate, *path), self.fanout(peer, rate, *path))
 
+    def deployed_ratio(self, case: tuple[str, str], baseline: tuple[str, str], key: str) -> float | None:
+        """Each is a work and a system."""
+        return ratio(*(middle(self.of(*each, IN_FLIGHT), key) for each in (case, baseline)))
+
     def goal_rows(self) -> list[list[str]]:
         rate, p50, p99 = ("messages",), ("latencyUs", "p50"), ("latencyUs", "p99")
         least, most = "at least", "at most"
@@ -224,6 +229,12 @@ class Figures:
                self.against(("publish", frames, messages), "nats", *p99), most, 0.8)
               for frames, messages in ((256, 1), (1024, 1), (16, 64))),
             ("send rate, 256 in flight, vs etcd Put", self.against(("write", 256, 1), "etcd", *rate), least, 5),
+            ("sends until found, as init configures it, vs NATS with TLS and syncing",
+             self.deployed_ratio(("init-write", "raftogram"), ("init-write", "nats-secure"), "messages"), least, 1.25),
+            *((f"CPU time of {text}, vs a plain one",
+               self.deployed_ratio((work, "raftogram"), ("plain-write", "raftogram"), "serverCpuUs"), most, goal)
+              for text, work, goal in (("such a send", "init-write", 2.2),
+                                       ("one without search", "unindexed-write", 1.25))),
             ("leader CPU time per send, 256 in flight (us)",
              middle(self.of("write", "raftogram", 256), "leaderCpuUs"), most, 35),
             ("send p50, 1 in flight, vs etcd", self.against(("write", 1, 1), "etcd", *p50), most, 0.5),

@@ -93,7 +93,7 @@ def load_rows(runs):
     return rows
 
 
-LOAD_WORKS = ("write", "ws-write", "init-write", "read", "kv-read")
+LOAD_WORKS = ("write", "ws-write", "plain-write", "unindexed-write", "init-write", "read", "kv-read")
 COMPARED = [("messages",), ("latencyUs", "p50"), ("latencyUs", "p99"), ("serverCpuUs",),
             ("leaderCpuUs",)]
 COMPARED_FANOUT = [("deliveries",), ("deliveryUs", "p50"), ("deliveryUs", "p99"),
