@@ -90,6 +90,17 @@ int database_execute(sqlite3_stmt *statement)
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
+void database_bind_bytes(sqlite3_stmt *statement, int parameter, struct bytes bytes)
+{
+    (void)sqlite3_bind_blob(statement, parameter, bytes.data, (int)bytes.size, SQLITE_STATIC);
+}
+
+struct bytes database_column_bytes(sqlite3_stmt *statement, int column)
+{
+    const void *data = sqlite3_column_blob(statement, column);
+    return (struct bytes){data, (size_t)sqlite3_column_bytes(statement, column)};
+}
+
 /* ---- files ---- */
 
 struct path {

@@ -6,9 +6,9 @@
 #ifndef RAFTOGRAM_SEARCH_DATABASE_H
 #define RAFTOGRAM_SEARCH_DATABASE_H
 
+#include "base/buf.h"
+
 #include <sqlite3.h>
-#include <stdbool.h>
-#include <stdint.h>
 
 /* Creates the directory and the files if they are missing. Errors: also ERR_FOREIGN. */
 int database_open_writer(const char *dir, sqlite3 **out);
@@ -32,5 +32,9 @@ int database_prepare(sqlite3 *database, sqlite3_stmt **statement, const char *fo
 int database_step(sqlite3_stmt *statement);
 /* Runs a statement that returns no rows, and resets it. */
 int database_execute(sqlite3_stmt *statement);
+/* The bytes must last until the statement has run. */
+void database_bind_bytes(sqlite3_stmt *statement, int parameter, struct bytes bytes);
+/* A view, until the statement's next step or reset. */
+struct bytes database_column_bytes(sqlite3_stmt *statement, int column);
 
 #endif

@@ -90,7 +90,7 @@ void zone_extend(uint8_t *zones, uint64_t document, int64_t timestamp_ms)
     }
 }
 
-/* FTS5 takes `_` as part of a term, in text and in queries, and folded words have none. */
+/* Folded words have no `_`. */
 static void add_term(struct buf *out, char kind, uint64_t number)
 {
     char term[20] = {'_', kind};

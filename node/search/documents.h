@@ -8,11 +8,14 @@
  * meta       the settings and the cluster that the index was built for
  * channels   ordinal, stored id, and the last sequence that is indexed
  * shards     a range of documents, with the time span of each of its *zones*
- * words_N    the FTS5 table of shard N: terms alone, without text or positions
+ * postings   a chunk of the posting lists of a *segment*, which is a range of a shard's documents
  * blocks     the places of BLOCK_DOCUMENTS documents
  *
  * Zones let a search skip what is too old for its page. Shards bound the cost of a prefix, and are
- * the unit in which space is reclaimed. */
+ * the unit in which space is reclaimed. Each commit adds a segment, and a full shard has only one.
+ *
+ * An index of release 0.2.0 has an FTS5 table `words_N` for shard N, and no segments. Such shards
+ * are searched as they are, until they are reclaimed or the index is rebuilt. */
 #ifndef RAFTOGRAM_SEARCH_DOCUMENTS_H
 #define RAFTOGRAM_SEARCH_DOCUMENTS_H
 

@@ -158,12 +158,11 @@ static int narrow_expression(struct finding *finding)
     size_t count = 0;
     for (size_t i = 0; i < finding->view_count; i++) {
         if (is_readable(&finding->views[i])) {
-            buf_append_text(expression, count++ == 0 ? "(" : "OR ");
+            count++;
             document_add_channel_term(expression, i);
         }
     }
-    buf_append_byte(expression, ')');
-    finding->scan.expression = buf_text(expression);
+    finding->scan.expression = buf_bytes(expression);
     return buf_failed(expression) ? ERR_NOMEM : count == 0 ? ERR_NOT_FOUND : 0;
 }
 
@@ -436,7 +435,7 @@ static int prepare(struct finding *finding)
     if (request->has_file) {
         document_add_file_term(query_narrow(&finding->query));
     }
-    finding->scan.expression = buf_text(expression);
+    finding->scan.expression = buf_bytes(expression);
     finding->views = calloc(finding->view_count + 1, sizeof(struct view));
     finding->result->hits = malloc(request->limit * sizeof(struct search_hit));
     return buf_failed(expression) || finding->views == NULL || finding->result->hits == NULL

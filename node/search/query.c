@@ -6,7 +6,7 @@
 #include "search/query.h"
 
 #include "base/errors.h"
-#include "search/documents.h"
+#include "search/expression.h"
 #include "search/forms.h"
 #include "search/words.h"
 
@@ -19,19 +19,20 @@
 
 struct buf *query_narrow(struct query *query)
 {
-    buf_append_text(&query->expression, query->expression.size > 0 ? "AND " : "");
+    buf_append_byte(&query->expression, EXPRESSION_CLAUSE);
     return &query->expression;
 }
 
-/* Folded text has no quotes, so a term cannot end its string. */
 static void add_term(struct query *query, struct bytes term, bool is_prefix)
 {
     unsigned *count = is_prefix ? &query->prefix_count : &query->term_count;
     if (*count < (is_prefix ? QUERY_PREFIXES_MAX : QUERY_TERMS_MAX)) {
         ++*count;
-        buf_append_byte(query_narrow(query), '"');
-        buf_append(&query->expression, term.data, term.size);
-        buf_append_text(&query->expression, is_prefix ? "\"* " : "\" ");
+        buf_append(query_narrow(query), term.data, term.size);
+        if (is_prefix) {
+            buf_append_byte(&query->expression, EXPRESSION_PREFIX);
+        }
+        buf_append_byte(&query->expression, ' ');
     }
 }
 
@@ -89,8 +90,8 @@ static void add_stem(void *context, const struct stem *stem)
     buf_append_byte(&query->patterns, '\t');
     append_key(&query->patterns, stem);
     if (query->term_count < QUERY_TERMS_MAX) {
-        buf_printf(&query->expression, "OR \"%.*s\" OR \"" DOCUMENT_STEM_MARK "%.*s\" ",
-                   (int)stem->text.size, (const char *)stem->text.data, (int)stem->text.size,
+        buf_printf(&query->expression, "%.*s " DOCUMENT_STEM_MARK "%.*s ", (int)stem->text.size,
+                   (const char *)stem->text.data, (int)stem->text.size,
                    (const char *)stem->text.data);
     }
 }
@@ -102,13 +103,12 @@ static int add_forms(struct query *query, struct bytes text, struct bytes word)
     struct bytes term;
     buf_printf(&query->patterns, " %.*s ", (int)word.size, (const char *)word.data);
     if (is_looked_up && words_next_term(&word, &term)) {
-        buf_printf(query_narrow(query), "(\"%.*s\" ", (int)term.size, (const char *)term.data);
+        buf_printf(query_narrow(query), "%.*s ", (int)term.size, (const char *)term.data);
     }
     buf_reset(&query->spelled);
     words_spell(text, &query->spelled);
     int rc = forms_walk(query->forms, &query->spelled, add_stem, query);
     buf_append_byte(&query->patterns, '\0');
-    buf_append_text(&query->expression, is_looked_up ? ") " : "");
     query->term_count += is_looked_up;
     return rc;
 }

@@ -14,7 +14,7 @@ struct query {
     /* Each ends with a NUL, and those of one term or phrase with another. Empty: it has no words.
      */
     struct buf patterns;
-    struct buf expression; /* for FTS5: selects at least the messages that match */
+    struct buf expression; /* expression.h: selects at least the messages that match */
     unsigned term_count;
     unsigned prefix_count;
     struct forms *forms; /* NULL: words match only as they are */
@@ -27,7 +27,7 @@ struct query {
  * Errors: ERR_NOMEM. Finish the query in every case. */
 int query_parse(struct query *query, struct bytes text, struct bytes languages);
 void query_finish(struct query *query);
-/* Returns the expression, ready for one more operand that must match too. */
+/* Returns the expression, with a new clause for the terms that are appended. */
 struct buf *query_narrow(struct query *query);
 /* Adds the size of the stems that it had to find to `*cost_bytes`.
  * Errors: ERR_NOT_FOUND (the content does not match), ERR_NOMEM. */

@@ -1,5 +1,5 @@
-/* Keeps the index from growing under retention. FTS5 cannot remove a document without its text, so
- * a shard that is mostly trimmed is removed whole, after its other messages were indexed again. */
+/* Keeps the index from growing under retention. Nothing lists the terms of a document, so a shard
+ * that is mostly trimmed is removed whole, after its other messages were indexed again. */
 #ifndef RAFTOGRAM_SEARCH_RECLAIM_H
 #define RAFTOGRAM_SEARCH_RECLAIM_H
 

@@ -2,11 +2,11 @@
 #include "search/scanner.h"
 
 #include "base/errors.h"
-#include "search/database.h"
+#include "search/expression.h"
 
 #include <stdlib.h>
 
-#define MATCHES_KEPT 128 /* prepared statements, one for each shard */
+#define MATCHES_KEPT 128 /* prepared statements, one for each shard of FTS5 */
 
 struct scanner {
     sqlite3 *database;
@@ -16,6 +16,11 @@ struct scanner {
         int64_t shard;
         sqlite3_stmt *statement;
     } matches[MATCHES_KEPT];
+    struct buf match_text;
+    struct segments segments;
+    struct postings_cursor cursor;
+    struct document_set found;
+    struct document_set scratch;
     /* The row at which `block` stands. */
     int64_t block_id;
     struct bytes block_data;
@@ -28,6 +33,7 @@ struct shard {
     /* The zones that are left to scan: from `first` to before `end`. */
     size_t first;
     size_t end;
+    size_t entered; /* the zone of the last document; SIZE_MAX: none */
 };
 
 static bool is_wanted(const struct shard *shard, size_t zone, const struct scan *scan)
@@ -58,8 +64,7 @@ static int load_block(struct scanner *scanner, int64_t id)
     if (rc != 0) {
         return rc == ERR_NOT_FOUND ? 0 : rc; /* its shard is being reclaimed */
     }
-    scanner->block_data.data = sqlite3_column_blob(scanner->block, 0);
-    scanner->block_data.size = (size_t)sqlite3_column_bytes(scanner->block, 0);
+    scanner->block_data = database_column_bytes(scanner->block, 0);
     scanner->block_count = block_count(scanner->block_data);
     return scanner->block_count > 0 ? 0 : ERR_CORRUPT;
 }
@@ -78,6 +83,43 @@ static int report(struct scanner *scanner, int64_t shard, uint64_t number, struc
                : 0;
 }
 
+/* Takes the documents that match, in descending order. Errors: also ERR_NOT_FOUND (no zone is
+ * left). */
+static int visit(struct scanner *scanner, struct shard *shard, uint64_t number, struct scan *scan)
+{
+    const size_t zone = number / ZONE_DOCUMENTS;
+    if (zone != shard->entered) {
+        shard->entered = zone;
+        shard->end = zone < shard->end ? zone + 1 : shard->end;
+        const int rc = scan->enters_zone(scan);
+        if (rc != 0 || !narrow(shard, scan)) {
+            return rc != 0 ? rc : ERR_NOT_FOUND;
+        }
+    }
+    return zone < shard->end ? report(scanner, shard->id, number, scan) : 0;
+}
+
+/* Errors: as visit(). */
+static int scan_segment(struct scanner *scanner, struct shard *shard, struct segment segment,
+                        struct scan *scan)
+{
+    int rc = expression_match(scan->expression, &scanner->cursor, segment, &scanner->scratch,
+                              &scanner->found);
+    if (rc != 0) {
+        return rc == ERR_NOT_FOUND ? 0 : rc;
+    }
+    for (size_t word = (segment.count + 63) / 64; word > 0 && rc == 0; word--) {
+        const uint64_t base = segment.first + 64 * (word - 1);
+        uint64_t bits = base < shard->end * ZONE_DOCUMENTS ? scanner->found.words[word - 1] : 0;
+        while (bits != 0 && rc == 0) {
+            const unsigned bit = 63 - (unsigned)__builtin_clzll(bits);
+            bits ^= UINT64_C(1) << bit;
+            rc = visit(scanner, shard, base + bit, scan);
+        }
+    }
+    return rc;
+}
+
 static int prepare_match(struct scanner *scanner, int64_t shard, sqlite3_stmt **out)
 {
     size_t slot = (uint64_t)shard % MATCHES_KEPT;
@@ -94,32 +136,39 @@ static int prepare_match(struct scanner *scanner, int64_t shard, sqlite3_stmt **
     return rc;
 }
 
-static int scan_shard(struct scanner *scanner, struct shard *shard, struct scan *scan)
+static int scan_fts5(struct scanner *scanner, struct shard *shard, struct scan *scan)
 {
     sqlite3_stmt *match = NULL;
-    int rc = prepare_match(scanner, shard->id, &match);
+    expression_write_fts5(scan->expression, &scanner->match_text);
+    int rc =
+        buf_failed(&scanner->match_text) ? ERR_NOMEM : prepare_match(scanner, shard->id, &match);
     if (rc != 0) {
         return rc;
     }
-    (void)sqlite3_bind_text(match, 1, scan->expression, -1, SQLITE_STATIC);
+    (void)sqlite3_bind_text(match, 1, buf_text(&scanner->match_text), -1, SQLITE_STATIC);
     (void)sqlite3_bind_int64(match, 2, (int64_t)shard->first * ZONE_DOCUMENTS);
     (void)sqlite3_bind_int64(match, 3, (int64_t)shard->end * ZONE_DOCUMENTS);
-    size_t zone = SIZE_MAX;
     while (rc == 0 && (rc = database_step(match)) == 0) {
-        uint64_t number = (uint64_t)sqlite3_column_int64(match, 0);
-        if (number / ZONE_DOCUMENTS != zone) {
-            zone = number / ZONE_DOCUMENTS;
-            shard->end = zone < shard->end ? zone + 1 : shard->end;
-            rc = scan->enters_zone(scan);
-            if (!narrow(shard, scan)) {
-                break;
-            }
-        }
-        if (rc == 0 && zone < shard->end) {
-            rc = report(scanner, shard->id, number, scan);
-        }
+        rc = visit(scanner, shard, (uint64_t)sqlite3_column_int64(match, 0), scan);
     }
     (void)sqlite3_reset(match);
+    return rc;
+}
+
+static int scan_shard(struct scanner *scanner, struct shard *shard, struct scan *scan)
+{
+    const struct segments *segments = &scanner->segments;
+    int rc = segments_load(&scanner->segments, shard->id);
+    if (rc == 0 && segments->count == 0) {
+        rc = scan_fts5(scanner, shard, scan);
+    }
+    for (size_t i = segments->count; i > 0 && rc == 0; i--) {
+        const struct segment segment = segments->items[i - 1];
+        if (segment.first < shard->end * ZONE_DOCUMENTS &&
+            segment.first + segment.count > shard->first * ZONE_DOCUMENTS) {
+            rc = scan_segment(scanner, shard, segment, scan);
+        }
+    }
     return rc == ERR_NOT_FOUND ? 0 : rc;
 }
 
@@ -130,6 +179,7 @@ int scanner_run(struct scanner *scanner, struct scan *scan)
     scanner->block_id = 0;
     while (rc == 0 && (rc = database_step(scanner->shards)) == 0) {
         struct shard shard = {.id = sqlite3_column_int64(scanner->shards, 0),
+                              .entered = SIZE_MAX,
                               .zones = sqlite3_column_blob(scanner->shards, 1)};
         shard.end = (size_t)sqlite3_column_bytes(scanner->shards, 1) / ZONE_BYTES;
         rc = scan->enters_zone(scan);
@@ -147,6 +197,7 @@ int scanner_open(const char *dir, struct scanner **out)
     struct scanner *scanner = calloc(1, sizeof(*scanner));
     int rc = scanner == NULL ? ERR_NOMEM : database_open_reader(dir, &scanner->database);
     if (rc == 0) {
+        scanner->segments.database = scanner->cursor.database = scanner->database;
         rc = database_prepare(scanner->database, &scanner->shards,
                               "SELECT id, zones FROM shards ORDER BY id DESC");
     }
@@ -172,6 +223,9 @@ void scanner_close(struct scanner *scanner)
     }
     (void)sqlite3_finalize(scanner->shards);
     (void)sqlite3_finalize(scanner->block);
+    segments_finish(&scanner->segments);
+    postings_cursor_finish(&scanner->cursor);
+    buf_finish(&scanner->match_text);
     (void)sqlite3_close(scanner->database);
     free(scanner);
 }

@@ -1,5 +1,5 @@
-/* Reads the index (documents.h): finds the documents that an FTS5 expression selects. One thread
- * at a time. Errors: those of database.h. */
+/* Reads the index (documents.h): finds the documents that an expression selects. One thread at a
+ * time. Errors: those of database.h. */
 #ifndef RAFTOGRAM_SEARCH_SCANNER_H
 #define RAFTOGRAM_SEARCH_SCANNER_H
 
@@ -8,7 +8,7 @@
 struct scanner;
 
 struct scan {
-    const char *expression;
+    struct bytes expression; /* expression.h */
     /* Only documents of this time are reported. The callbacks may raise its lower end. */
     struct time_span span;
     /* An error of either ends the scan. Documents come roughly newest first. */

@@ -10,6 +10,7 @@
 #define RULES_VERSION 4
 #define EXPANSION_MAX 32 /* code points that one decomposes into; Unicode 15 needs 18 */
 #define ZERO_WIDTH_SPACE 0x200b
+#define EACH_BYTE UINT64_C(0x0101010101010101)
 
 enum character_class { SEPARATOR, LETTER, RUN, SYMBOL };
 
@@ -272,10 +273,41 @@ static size_t fold_sign(struct folder *folder, const uint8_t *text, size_t size)
     return 0;
 }
 
+/* Folds a whole text without a branch for each word, which is several times faster. Returns false,
+ * and has appended nothing, if it has a sign, a version or a character beyond ASCII. */
+static bool fold_plain_text(struct buf *out, struct bytes text)
+{
+    const uint8_t *data = text.data;
+    const size_t start = out->size;
+    uint8_t *at = buf_extend(out, text.size + 1);
+    if (at == NULL) {
+        return false;
+    }
+    unsigned is_special = 0;
+    unsigned is_in_word = 0;
+    unsigned is_after_v = 0;
+    for (size_t i = 0; i < text.size; i++) {
+        const uint8_t byte = data[i];
+        const unsigned is_digit = (uint8_t)(byte - '0') < 10;
+        const unsigned is_letter = is_digit | ((uint8_t)((byte | 0x20) - 'a') < 26);
+        is_special |= (byte >= 0x80) | (byte == '+') | (byte == '#') | (is_after_v & is_digit);
+        is_after_v = (is_in_word ^ 1) & ((byte | 0x20) == 'v');
+        *at = (uint8_t)((byte & -is_letter) | 0x20);
+        at += is_letter | is_in_word;
+        is_in_word = is_letter;
+    }
+    *at = ' ';
+    buf_cut(out, is_special ? start : (size_t)(at - out->data) + is_in_word);
+    return !is_special;
+}
+
 static bool fold_text(struct folder *folder, struct bytes text)
 {
     const uint8_t *data = text.data;
     buf_append_byte(folder->out, ' ');
+    if (fold_plain_text(folder->out, text)) {
+        return text.size > 0 && is_ascii_letter(data[text.size - 1]);
+    }
     for (size_t at = 0; at < text.size;) {
         size_t size = is_ascii_letter(data[at]) ? fold_ascii_word(folder, data + at, text.size - at)
                                                 : fold_sign(folder, data + at, text.size - at);
@@ -333,6 +365,12 @@ bool words_next(struct bytes *folded, struct bytes *word)
         start++;
     }
     size_t end = start;
+    uint64_t blanks = 0; /* the lowest bit is exact */
+    while (blanks == 0 && end + sizeof(uint64_t) <= folded->size) {
+        const uint64_t bytes = load_u64(data + end);
+        blanks = (bytes - EACH_BYTE * (' ' + 1)) & ~bytes & EACH_BYTE * 0x80;
+        end += blanks != 0 ? (size_t)__builtin_ctzll(blanks) / 8 : sizeof(uint64_t);
+    }
     while (end < folded->size && data[end] > ' ') {
         end++;
     }

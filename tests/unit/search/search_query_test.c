@@ -227,7 +227,7 @@ static void test_an_empty_query_reads_only_the_messages_of_its_author(void **sta
     searching_close(&s);
 }
 
-/* A term that FTS5 took for syntax would make the index count as damaged. */
+/* A term that was taken for syntax would be missed, or make the index count as damaged. */
 static void test_any_text_is_found_by_itself(void **state)
 {
     static const char *const pieces[] = {

@@ -1,0 +1,25 @@
+/* What a search asks of the index: clauses that must all hold, each a list of terms of which one
+ * must occur. As text, a clause begins with a line feed, and each term ends with a space. A term
+ * that ends with `*` is a prefix. Terms have none of these characters otherwise. */
+#ifndef RAFTOGRAM_SEARCH_EXPRESSION_H
+#define RAFTOGRAM_SEARCH_EXPRESSION_H
+
+#include "search/postings.h"
+
+#define EXPRESSION_CLAUSE '\n'
+#define EXPRESSION_PREFIX '*'
+
+/* A bit for each document of a segment. */
+struct document_set {
+    uint64_t words[SHARD_DOCUMENTS_MAX / 64];
+};
+
+/* Sets the words of `out` that the segment needs to the documents that match.
+ * Errors: ERR_NOT_FOUND (there is none), those of database.h. */
+int expression_match(struct bytes expression, struct postings_cursor *cursor,
+                     struct segment segment, struct document_set *scratch,
+                     struct document_set *out);
+/* Replaces `out` with the same in the syntax of FTS5. */
+void expression_write_fts5(struct bytes expression, struct buf *out);
+
+#endif

@@ -1,0 +1,220 @@
+/* Posting lists with many terms: their chunks, segments and merges. */
+#include "search_fixture.h"
+
+#include "base/random.h"
+#include "search/inverter.h"
+#include "search/words.h"
+
+/* Sends the messages from `first` to before `end`, and has them indexed. */
+static void send_range(struct searching *s, size_t first, size_t end,
+                       void (*write_text)(size_t number, struct buf *out))
+{
+    struct buf text = {0};
+    uint64_t index = next_index(&s->chat);
+    chat_apply_begin(s->chat.chat);
+    for (size_t i = first; i < end; i++) {
+        buf_reset(&text);
+        write_text(i, &text);
+        struct command command = send_command("a", "", buf_text(&text));
+        struct command_result result;
+        command.timestamp_ms = (int64_t)i + 1;
+        assert_int_equal(try_apply_at(&s->chat, index++, &command, &result), 0);
+    }
+    chat_apply_end(s->chat.chat);
+    buf_finish(&text);
+    assert_int_equal(count_hits(s, "absent"), 0);
+}
+
+static void open_with_channel(struct searching *s, uint32_t shard_documents)
+{
+    searching_open(s, shard_documents);
+    struct command command = create_command("a", "");
+    command.timestamp_ms = 1;
+    apply(&s->chat, command);
+}
+
+static int64_t select_number(struct searching *s, const char *sql)
+{
+    sqlite3 *database;
+    sqlite3_stmt *row = NULL;
+    assert_int_equal(database_open_reader(s->dir, &database), 0);
+    assert_int_equal(database_prepare(database, &row, "%s", sql), 0);
+    assert_int_equal(database_step(row), 0);
+    const int64_t number = sqlite3_column_int64(row, 0);
+    sqlite3_finalize(row);
+    sqlite3_close(database);
+    return number;
+}
+
+/* Lists of every density, and terms that differ only after their first 8 bytes. */
+static void write_residues(size_t number, struct buf *out)
+{
+    buf_printf(out, "all half%zu seventh%zu samebeginning%zu only%zux", number % 2, number % 7,
+               number % 101, number);
+}
+
+static void check_residues(struct searching *s, size_t count, size_t number)
+{
+    char query[100];
+    const size_t cycle = (size_t)2 * 7 * 101;
+    snprintf(query, sizeof(query), "all half%zu seventh%zu samebeginning%zu", number % 2,
+             number % 7, number % 101);
+    assert_int_equal(count_hits(s, query), (count - 1 - number % cycle) / cycle + 1);
+    snprintf(query, sizeof(query), "only%zux same* only*", number);
+    assert_int_equal(count_hits(s, query), 1);
+}
+
+static void test_commits_of_any_size_lose_no_posting(void **state)
+{
+    struct searching s;
+    struct random random;
+    random_seed(&random, 1);
+    open_with_channel(&s, 20000);
+    size_t count = 0;
+    while (count < 30000) {
+        const size_t end = count + 1 + random_below(&random, 1u << random_below(&random, 12));
+        send_range(&s, count, end, write_residues);
+        check_residues(&s, end, count);
+        check_residues(&s, end, end - 1);
+        check_residues(&s, end, random_below(&random, end));
+        count = end;
+    }
+    for (size_t number = 0; number < count; number += 97) {
+        check_residues(&s, count, number);
+    }
+    assert_int_equal(count_hits(&s, "only123*"), 111);
+    assert_int_equal(
+        select_number(&s, "SELECT count(DISTINCT segment) FROM postings WHERE segment >> 38 = 1"),
+        1);
+    assert_int_equal(metric_of(&s, "rebuilds_total"), 0);
+    searching_close(&s);
+}
+
+static void test_single_messages_leave_few_segments(void **state)
+{
+    struct searching s;
+    open_with_channel(&s, 0);
+    for (size_t i = 0; i < 511; i++) {
+        send_range(&s, i, i + 1, write_residues);
+    }
+    assert_int_equal(select_number(&s, "SELECT count(DISTINCT segment) FROM postings"), 3 * 7);
+    assert_int_equal(count_hits(&s, "all"), 511);
+    searching_close(&s);
+}
+
+enum { NEW_WORDS = 500 };
+
+static void write_new_words(size_t number, struct buf *out)
+{
+    buf_append_text(out, "walking");
+    for (size_t i = 0; i < NEW_WORDS; i++) {
+        buf_printf(out, " %zx", number * NEW_WORDS + i + 0x10000);
+    }
+}
+
+static void test_more_terms_than_the_inverter_holds_are_all_found(void **state)
+{
+    struct searching s;
+    const size_t count = INVERTER_TERMS_MAX / NEW_WORDS + 50;
+    open_with_channel(&s, 0);
+    send_range(&s, 0, count, write_new_words);
+    for (size_t word = 0; word < count * NEW_WORDS; word += NEW_WORDS - 1) {
+        char query[20];
+        snprintf(query, sizeof(query), "%zx", word + 0x10000);
+        assert_int_equal(count_hits(&s, query), 1);
+    }
+    s.matches_forms = true;
+    assert_int_equal(count_hits(&s, "walks 100*"), 1);
+    assert_int_equal(count_hits(&s, "walks 5000*"), 1);
+    searching_close(&s);
+}
+
+/* Returns the error that ends a walk over all lists. */
+static int read_all(sqlite3 *database, struct segment segment)
+{
+    struct postings_cursor cursor = {.database = database};
+    uint32_t *documents = calloc(segment.count, sizeof(*documents));
+    uint8_t *bitmap = calloc((segment.count + 7) / 8, 1);
+    int rc = postings_seek(&cursor, segment, bytes_of_text(""));
+    while (rc == 0) {
+        size_t count = 0;
+        rc = postings_read(&cursor, 0, documents, &count);
+        rc = rc == 0 ? postings_mark(&cursor, bitmap) : rc;
+        rc = rc == 0 ? postings_next(&cursor) : rc;
+    }
+    postings_cursor_finish(&cursor);
+    free(documents);
+    free(bitmap);
+    return rc;
+}
+
+/* Checksums keep these away, but a forged file must not make the node write out of bounds. */
+static void test_a_malformed_chunk_is_an_error(void **state)
+{
+    static const char *const chunks[] = {
+        "",                   /* no entry */
+        "01016101",           /* shares a byte with no term */
+        "0005610100",         /* the term ends early */
+        "0001610200",         /* the list ends early */
+        "0001610180",         /* a number ends early */
+        "0001610114",         /* a document after the last */
+        "00016103000010",     /* the same in a bitmap */
+        "0001610400000000",   /* a list that is longer than a bitmap */
+        "000161010000016201", /* the second entry ends early */
+        "0001610100",         /* its key is not its last term, which would repeat it forever */
+    };
+    const struct segment segment = {1, 0, 20};
+    sqlite3 *database;
+    assert_int_equal(sqlite3_open(":memory:", &database), SQLITE_OK);
+    assert_int_equal(database_run(database,
+                                  "CREATE TABLE postings(segment, last_term, chunk);"
+                                  "INSERT INTO postings VALUES (%lld, x'61', x'0001610113')",
+                                  (long long)segment_id(segment)),
+                     0);
+    assert_int_equal(read_all(database, segment), ERR_NOT_FOUND);
+    for (size_t i = 0; i < sizeof(chunks) / sizeof(*chunks); i++) {
+        assert_int_equal(database_run(database,
+                                      "UPDATE postings SET last_term = x'62', chunk = x'%s'",
+                                      chunks[i]),
+                         0);
+        assert_int_equal(read_all(database, segment), ERR_CORRUPT);
+    }
+    sqlite3_close(database);
+}
+
+/* A character beyond ASCII makes the same text take the general path. */
+static void test_plain_text_folds_as_any_other(void **state)
+{
+    struct random random;
+    random_seed(&random, 1);
+    for (int i = 0; i < 20000; i++) {
+        struct buf text = {0};
+        struct buf plain = {0};
+        struct buf general = {0};
+        for (uint64_t left = random_below(&random, 12); left > 0; left--) {
+            buf_append_byte(&text, random_below(&random, 2) == 0
+                                       ? (uint8_t) "vV1 aZ."[random_below(&random, 7)]
+                                       : (uint8_t)random_below(&random, 0x80));
+        }
+        (void)words_fold(buf_bytes(&text), &plain);
+        buf_append_text(&plain, "e ");
+        buf_append_text(&text, " é");
+        (void)words_fold(buf_bytes(&text), &general);
+        assert_string_equal(buf_text(&plain), buf_text(&general));
+        buf_finish(&text);
+        buf_finish(&plain);
+        buf_finish(&general);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_commits_of_any_size_lose_no_posting),
+        cmocka_unit_test(test_single_messages_leave_few_segments),
+        cmocka_unit_test(test_more_terms_than_the_inverter_holds_are_all_found),
+        cmocka_unit_test(test_a_malformed_chunk_is_an_error),
+        cmocka_unit_test(test_plain_text_folds_as_any_other),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
