@@ -34,21 +34,8 @@ void buf_cut(struct buf *buf, size_t size)
     buf->size = size < buf->size ? size : buf->size;
 }
 
-/* Makes room for `size` bytes of contents and a NUL behind them, which max_bytes does not count. */
-static bool reserve(struct buf *buf, size_t size)
+__attribute__((noinline)) static bool grow(struct buf *buf, size_t needed, size_t max)
 {
-    if (buf->failed) {
-        return false;
-    }
-    size_t max = buf->max_bytes != 0 ? buf->max_bytes : BUF_MAX_BYTES;
-    if (size > max - buf->size) {
-        buf->failed = true;
-        return false;
-    }
-    size_t needed = buf->size + size + 1;
-    if (needed <= buf->capacity) {
-        return true;
-    }
     size_t capacity = buf->capacity != 0 ? buf->capacity : BUF_CAPACITY_MIN;
     while (capacity < needed) {
         capacity *= 2;
@@ -64,6 +51,18 @@ static bool reserve(struct buf *buf, size_t size)
     buf->data = data;
     buf->capacity = capacity;
     return true;
+}
+
+/* Makes room for `size` bytes of contents and a NUL behind them, which max_bytes does not count. */
+static inline bool reserve(struct buf *buf, size_t size)
+{
+    size_t max = buf->max_bytes != 0 ? buf->max_bytes : BUF_MAX_BYTES;
+    if (buf->failed || size > max - buf->size) {
+        buf->failed = true;
+        return false;
+    }
+    size_t needed = buf->size + size + 1;
+    return needed <= buf->capacity || grow(buf, needed, max);
 }
 
 void *buf_extend(struct buf *buf, size_t size)

@@ -194,11 +194,18 @@ static int take_sender(const struct command_type *type, struct bytes data,
                                                                                      : rc;
 }
 
+/* Beside its payload, so that a message's buffer is allocated once. */
+#define USUAL_EXTRA_BYTES 152
+
 void command_encode(const struct command *command, struct buf *out)
 {
     const struct command_type *type = command_type_find(command->kind);
     CHECK(type != NULL);
     size_t begin = out->size;
+    if (out->capacity == 0 && out->max_bytes == 0) {
+        (void)buf_extend(out, USUAL_EXTRA_BYTES + command->payload.size + command->messages.size);
+        buf_cut(out, 0);
+    }
     append_head(out, type, command);
     bool is_batch = command->kind == COMMAND_SEND_MESSAGES;
     const uint8_t version = is_batch ? batch_format(command) : append_record(out, type, command);

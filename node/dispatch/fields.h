@@ -8,6 +8,9 @@
 
 /* Returns the text of that name; NULL: the message has none. */
 char **fields_find_text(const ProtobufCMessage *message, const char *name);
+/* The same for "channel_id" and "key", but faster. */
+char **fields_find_channel(const ProtobufCMessage *message);
+char **fields_find_key(const ProtobufCMessage *message);
 /* Returns the text that says whose act the message is: author_id, reader_id or user_id; or NULL. */
 char **fields_find_person(const ProtobufCMessage *message);
 

@@ -38,7 +38,7 @@ static const ProtobufCMessage *refused_message(const struct work *work, struct b
     const ProtobufCMessage *message = fields_unwrap(work->call->request);
     struct field_items items = fields_items_of(message);
     message = work->item < items.count ? items.list[work->item] : message;
-    char **id = fields_find_text(message, "channel_id");
+    char **id = fields_find_channel(message);
     *channel_id = bytes_of_text(id != NULL ? *id : "");
     return message;
 }

@@ -1,5 +1,6 @@
 /* The caller of a unary call: its permission, and how its command names it to the leader. */
 #include "base/errors.h"
+#include "chat/command_type.h"
 #include "dispatch/access/events.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/login/account_status.h"
@@ -7,12 +8,23 @@
 #include <string.h>
 #include <sys/param.h>
 
+static bool has_key(const struct command_type *type)
+{
+    for (size_t i = 0; type != NULL && i < COMMAND_FIELDS_MAX; i++) {
+        if (type->fields[i].offset == offsetof(struct command, key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The key that a command changes; the request itself may hold it in a form of its own. */
 static struct bytes key_of_command(const struct work *work)
 {
     struct command command;
     const struct bytes encoded = {work->request.command, work->request.command_size};
-    if (work->request.kind != NODE_REQUEST_COMMAND || command_decode(encoded, &command) != 0) {
+    if (work->request.kind != NODE_REQUEST_COMMAND || !has_key(command_type_of(encoded)) ||
+        command_decode(encoded, &command) != 0) {
         return (struct bytes){0};
     }
     return command.key;

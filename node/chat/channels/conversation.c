@@ -19,12 +19,12 @@ bool conversation_may_be_private(struct bytes id)
     if (id.size != PRIVATE_ID_BYTES || !bytes_has_prefix(id, bytes_of_text(PRIVATE_ID_PREFIX))) {
         return false;
     }
-    for (size_t i = strlen(PRIVATE_ID_PREFIX); i < id.size; i++) {
-        if ((text[i] < '0' || text[i] > '9') && (text[i] < 'a' || text[i] > 'f')) {
-            return false;
-        }
+    /* Without a branch for each digit, whose outcome no CPU could predict. */
+    uint8_t is_hex = 1;
+    for (size_t i = strlen(PRIVATE_ID_PREFIX); i < PRIVATE_ID_BYTES; i++) {
+        is_hex &= ((uint8_t)(text[i] - '0') < 10) | ((uint8_t)(text[i] - 'a') < 6);
     }
-    return true;
+    return is_hex;
 }
 
 struct bytes conversation_mark_id(struct bytes id, struct private_id *memory)

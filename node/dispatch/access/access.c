@@ -295,8 +295,8 @@ static bool decide_target(const struct question *question, const ProtobufCMessag
 static bool decide_message(const struct question *question, const ProtobufCMessage *message,
                            struct bytes key)
 {
-    char **channel_id = fields_find_text(message, "channel_id");
-    char **named_key = fields_find_text(message, "key");
+    char **channel_id = fields_find_channel(message);
+    char **named_key = fields_find_key(message);
     struct bytes target = key;
     if (channel_id != NULL) {
         target = bytes_of_text(*channel_id);

@@ -103,9 +103,10 @@ static size_t write_key(const struct dispatch_caller *caller, char key[KEY_BYTES
     if (caller->principal != NULL) {
         name = caller->principal->subject;
     }
-    int size = snprintf(key, KEY_BYTES_MAX + 1, "%c%s",
-                        caller->principal != NULL ? SUBJECT_MARK : 'a', name);
-    return size > KEY_BYTES_MAX ? KEY_BYTES_MAX : (size_t)size;
+    const size_t size = strnlen(name, KEY_BYTES_MAX - 1);
+    key[0] = caller->principal != NULL ? SUBJECT_MARK : 'a';
+    memcpy(key + 1, name, size);
+    return 1 + size;
 }
 
 bool clients_is_caller(const struct client *client, const struct dispatch_caller *caller)

@@ -130,7 +130,8 @@ static void drop_here(struct node *node, struct node_request *request, struct co
 bool node_drop_early_here(struct node *node, struct node_request *request)
 {
     struct command command;
-    if (!decode_here(request, &command) || node_may_use_team_format(node)) {
+    if (node_used_format(node) >= COMMAND_TEAM_FORMAT || !decode_here(request, &command) ||
+        node_may_use_team_format(node)) {
         return true;
     }
     drop_here(node, request, &command);
