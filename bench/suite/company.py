@@ -158,8 +158,6 @@ class Section(goals.Section):
         for name, seconds in PHASE_SECONDS.items():
             phases[name] = (end, end := end + seconds / (10 if self.arguments.quick else 1))
         cluster = Initialized(self.folder, self.daemon, str(people))
-        assert cluster.tls is not None
-        cluster.tls.set_ecdh_curve("prime256v1")  # see attention.py
         with running(cluster, self.arguments.keep) as service, contextlib.ExitStack() as stack:
             token, _ = service.register_admin((cluster.work_dir(0) / "setup-code").read_text().strip())
             service.await_flush(token)

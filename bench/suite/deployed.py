@@ -2,6 +2,7 @@
 sends to one without search and to a plain one, and NATS runs with TLS, a password and syncing."""
 
 import contextlib
+import json
 import pathlib
 import secrets
 import ssl
@@ -13,13 +14,13 @@ import clusters
 import measure
 from clusters import HOST, NODES, Failure
 from connection_clients import Result
-from plain_clients import Service
+from plain_clients import MESSENGER, Client, Service
 from zipf_text import ZipfText
 
 IN_FLIGHT = 256
 SECONDS_MIN = 5  # so that indexing and the stores' flushes compete with the sends
 TEXT_MESSAGES = 400_000
-SEARCH_SECONDS_MAX = 120
+SETTLE_SECONDS_MAX = 120
 
 
 def run_init(daemon: str, folder: pathlib.Path, nodes: list[str]) -> None:
@@ -38,6 +39,7 @@ class Initialized(clusters.Raftogram):
                   for number, (grpc, http, raft, irc) in enumerate(self.ports, 1)])
         self.ca_file = self.folder / "cluster" / "ca.pem"
         self.tls = ssl.create_default_context(cafile=self.ca_file)
+        self.tls.set_ecdh_curve("prime256v1")  # see attention.py
 
     def work_dir(self, index: int) -> pathlib.Path:
         return self.folder / "cluster" / f"node{index + 1}"
@@ -119,22 +121,25 @@ class Deployment:
             with contextlib.closing(self.service.client()) as client:
                 client.call("CreateChannel", {"channelId": "bench"})
 
-    def settle(self) -> float:
+    def settle(self, clients: list[Client]) -> float:
         """Waits until a search is complete on each node, and then for the stores."""
         begin = time.monotonic()
-        for node in range(NODES if self.work == "init-write" else 0):
-            with contextlib.closing(self.service.client(self.token, node)) as client:
-                while client.call("SearchMessages", {"query": "nothing", "limit": 1}).get("isPartial"):
-                    if time.monotonic() > begin + SEARCH_SECONDS_MAX:
-                        raise Failure(f"searches were still partial after {SEARCH_SECONDS_MAX} s")
+        waiting = clients if self.work == "init-write" else []
+        while waiting:
+            if time.monotonic() > begin + SETTLE_SECONDS_MAX:
+                raise Failure(f"searches were still partial after {SETTLE_SECONDS_MAX} s")
+            for client in waiting:
+                client.request(f"{MESSENGER}SearchMessages", b'{"query": "nothing", "limit": 1}')
+            waiting = [client for client in waiting if json.load(client.response()).get("isPartial")]
         seconds = time.monotonic() - begin
         self.service.await_flush(self.token)
         return seconds
 
     def load(self, bench: measure.Bench, flags: list[object]) -> Result:
         to = self.cluster.address(self.cluster.await_leader())
-        result = measure_sends(self.cluster, lambda: bench.run("lean-send", "-to", to, *self.flags, *flags),
-                               self.settle)
+        with self.service.clients(self.token) as clients:
+            result = measure_sends(self.cluster, lambda: bench.run("lean-send", "-to", to, *self.flags, *flags),
+                                   lambda: self.settle(clients))
         return {**result, "system": self.system, "work": self.work}
 
 

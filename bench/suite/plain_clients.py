@@ -93,22 +93,28 @@ class Service:
         with contextlib.closing(self.client(token)) as client:
             return token, client.call("CreatePrivateChannel", {"name": "Private"})["channel"]["channelId"]
 
+    @contextlib.contextmanager
+    def clients(self, token: str = "") -> Iterator[list[Client]]:
+        """One for each node."""
+        with contextlib.ExitStack() as stack:
+            yield [stack.enter_context(contextlib.closing(self.client(token, node)))
+                   for node in range(len(self.cluster.processes))]
+
     def metrics(self, name: str, token: str = "") -> list[float]:
         """Of each node."""
-        values = []
-        for node in range(len(self.cluster.processes)):
-            with contextlib.closing(self.client(token, node)) as client:
-                values.append(client.metric(name))
-        return values
+        with self.clients(token) as clients:
+            return [client.metric(name) for client in clients]
 
     def await_flush(self, token: str = "") -> None:
-        """So that the stores' writes do not fall into the next measurement."""
-        applied = max(self.metrics("applied_index", token))
-        deadline = time.monotonic() + 60
-        while min(self.metrics("durable_applied_index", token)) < applied:
-            if time.monotonic() > deadline:
-                raise Failure("the stores were not flushed within 60 s")
-            time.sleep(POLL_SECONDS)
+        """So that the stores' writes do not fall into the next measurement. It keeps its connections, since their
+        handshakes would count as CPU time of the last one."""
+        with self.clients(token) as clients:
+            applied = max(client.metric("applied_index") for client in clients)
+            deadline = time.monotonic() + 60
+            while min(client.metric("durable_applied_index") for client in clients) < applied:
+                if time.monotonic() > deadline:
+                    raise Failure("the stores were not flushed within 60 s")
+                time.sleep(POLL_SECONDS)
 
     def send(self, rate: int, seconds: float, *flags: object) -> Result:
         """Returns the latencies in us of scheduled sends by raftogram-bench, which must all succeed."""
