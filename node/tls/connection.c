@@ -27,7 +27,7 @@
 
 enum tls_state {
     TLS_SILENT,   /* nothing has come yet */
-    TLS_SHAKING,  /* in port->handshakes */
+    TLS_SHAKING,  /* the port counts it */
     TLS_OPEN,     /* the handshake is over */
     TLS_PLAIN,    /* the client speaks HTTP/2 without TLS, and is to be told */
     TLS_DRAINING, /* refused: what comes is dropped */
@@ -37,7 +37,10 @@ enum tls_state {
 struct tls_port {
     struct tls *tls;
     enum tls_protocol protocol;
-    struct list handshakes; /* oldest first, by tls_connection.link */
+    /* Unfinished handshakes. If each new one ended the oldest, a crowd of slow clients would end
+     * all of its own. If none did, stalled ones would keep everybody out. So there are both. */
+    uint32_t protected_count;
+    struct list handshakes; /* the others, oldest first, by tls_connection.link */
     uint32_t handshake_count;
     uint32_t steps; /* of handshakes in this round */
     struct log_limit failures;
@@ -48,7 +51,8 @@ struct tls_connection {
     struct list link;
     int fd;
     enum tls_state state;
-    SSL *ssl; /* NULL while TLS_SILENT */
+    SSL *ssl;          /* NULL while TLS_SILENT */
+    bool is_protected; /* its handshake */
     bool has_bytes;
     bool wants_out;
     bool is_end_sent;
@@ -75,6 +79,7 @@ int tls_port_create(struct tls *tls, enum tls_protocol protocol, struct tls_port
 void tls_port_destroy(struct tls_port *port)
 {
     if (port != NULL) {
+        CHECK(port->protected_count == 0);
         CHECK(port->handshake_count == 0);
         free(port);
     }
@@ -112,13 +117,15 @@ static void warn(struct tls_connection *connection, const char *reason)
 
 static void leave_handshakes(struct tls_connection *connection)
 {
-    if (connection->state == TLS_SHAKING) {
+    if (connection->state == TLS_SHAKING && connection->is_protected) {
+        connection->port->protected_count--;
+    } else if (connection->state == TLS_SHAKING) {
         list_remove(&connection->link);
         connection->port->handshake_count--;
     }
 }
 
-/* Ends the oldest handshake of the port. Its owner learns it from the socket. */
+/* Ends the oldest handshake that is not protected. Its owner learns it from the socket. */
 static void end_oldest(struct tls_port *port)
 {
     struct tls_connection *oldest = LIST_ENTRY(port->handshakes.next, struct tls_connection, link);
@@ -139,10 +146,15 @@ static int begin_handshake(struct tls_connection *connection)
     }
     SSL_set_accept_state(ssl);
     connection->ssl = ssl;
+    connection->state = TLS_SHAKING;
+    connection->is_protected = port->protected_count < TLS_HANDSHAKES_MAX;
+    if (connection->is_protected) {
+        port->protected_count++;
+        return 0;
+    }
     if (port->handshake_count == TLS_HANDSHAKES_MAX) {
         end_oldest(port);
     }
-    connection->state = TLS_SHAKING;
     list_push_back(&port->handshakes, &connection->link);
     port->handshake_count++;
     return 0;

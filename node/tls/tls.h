@@ -5,8 +5,9 @@
  *   struct tls_connection one client; tls_receive() and tls_send() stand in for recv(2) and send(2)
  *
  * A handshake happens inside tls_receive(), on the thread of the port. Bounds: TLS_HANDSHAKES_MAX
- * unfinished ones on a port (one more ends the oldest), TLS_STEPS_MAX steps in a round of its
- * thread. The caller bounds the time: a connection that is not tls_is_open() has no request yet.
+ * unfinished ones on a port, and as many more of which a new one ends the oldest; TLS_STEPS_MAX
+ * steps in a round of its thread. The caller bounds the time: a connection that is not
+ * tls_is_open() has no request yet.
  *
  * Who speaks plain HTTP/1.1 to such a port is told so and hung up on. With HTTP/2 the caller does
  * that (tls_is_plain()), since only it can answer a call. There is no

@@ -160,14 +160,14 @@ with grpc.secure_channel(sys.argv[1], credentials) as channel:
   });
 
   test('unfinished handshakes keep nobody out', async () => {
-    const sockets = [node.http, node.grpc].flatMap((address) => Array.from({ length: 400 }, () => {
+    const sockets = [node.http, node.grpc].flatMap((address) => Array.from({ length: 650 }, () => {
       const [host, port] = address.split(':');
       const socket = net.connect({ host, port }, () => socket.write(Buffer.from('160301', 'hex')));
       socket.on('error', () => {});
       return socket;
     }));
     try {
-      await until('the oldest to be ended', () => sockets.filter((socket) => socket.readableEnded || socket.destroyed).length >= 200
+      await until('some to be ended', () => sockets.filter((socket) => socket.readableEnded || socket.destroyed).length >= 200
         || sockets.forEach((socket) => socket.resume()));
       assert.equal((await curl(`https://${node.http}/livez`)).stdout, 'ok\n');
       const client = new Client(node.grpc, cluster.credentials);

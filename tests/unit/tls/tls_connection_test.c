@@ -160,28 +160,45 @@ static void test_plain_http2_passes_for_a_refusal(void **state)
     close_pair(&pair);
 }
 
-static void test_one_unfinished_handshake_too_many_ends_the_oldest(void **state)
+/* Leaves the client's end open. */
+static struct tls_connection *begin_stalled(struct pair *pair, int fds[2])
 {
+    struct tls_connection *connection;
+    char byte;
+    open_socket(fds);
+    assert_int_equal(tls_connection_create(pair->port, fds[0], &connection), 0);
+    assert_int_equal(write(fds[1], "\x16\x03", 2), 2); /* the beginning of a ClientHello */
+    tls_port_begin_round(pair->port);
+    assert_int_equal(tls_receive(connection, &byte, 1), -1);
+    assert_int_equal(errno, EAGAIN);
+    return connection;
+}
+
+static void test_a_crowd_of_handshakes_ends_only_its_later_ones(void **state)
+{
+    enum { COUNT = 2 * TLS_HANDSHAKES_MAX, FIRST_ENDED = TLS_HANDSHAKES_MAX - 1 };
     struct pair pair;
-    int fds[TLS_HANDSHAKES_MAX + 1][2];
-    static struct tls_connection *all[TLS_HANDSHAKES_MAX + 1];
+    int fds[COUNT][2];
+    static struct tls_connection *all[COUNT];
     char byte;
     open_pair(&pair, TLS_HTTP2);
-    for (size_t i = 0; i <= TLS_HANDSHAKES_MAX; i++) {
-        open_socket(fds[i]);
-        assert_int_equal(tls_connection_create(pair.port, fds[i][0], &all[i]), 0);
-        assert_int_equal(write(fds[i][1], "\x16\x03", 2), 2); /* the beginning of a ClientHello */
-        tls_port_begin_round(pair.port);
-        assert_int_equal(tls_receive(all[i], &byte, 1), -1);
-        assert_int_equal(errno, EAGAIN);
+    pair.client = begin_client(&pair, pair.fds[1]);
+    assert_int_equal(tls_receive(pair.server, &byte, 1), -1); /* a slow client, which is first */
+    for (size_t i = 0; i < COUNT; i++) {
+        all[i] = begin_stalled(&pair, fds[i]);
+        if (i != FIRST_ENDED && i != FIRST_ENDED + 1) {
+            close(fds[i][1]); /* or the usual limit on descriptors would be reached */
+        }
     }
-    assert_int_equal(tls_receive(all[0], &byte, 1), 0);
-    assert_int_equal(read(fds[0][1], &byte, 1), 0);
-    assert_int_equal(tls_receive(all[1], &byte, 1), -1);
-    for (size_t i = 0; i <= TLS_HANDSHAKES_MAX; i++) {
+    shake_hands(&pair, pair.server, pair.client);
+    assert_int_equal(tls_receive(all[FIRST_ENDED], &byte, 1), 0);
+    assert_int_equal(read(fds[FIRST_ENDED][1], &byte, 1), 0);
+    assert_int_equal(tls_receive(all[FIRST_ENDED + 1], &byte, 1), -1);
+    close(fds[FIRST_ENDED][1]);
+    close(fds[FIRST_ENDED + 1][1]);
+    for (size_t i = 0; i < COUNT; i++) {
         tls_connection_destroy(all[i]);
         close(fds[i][0]);
-        close(fds[i][1]);
     }
     close_pair(&pair);
 }
@@ -287,7 +304,7 @@ int main(void)
         cmocka_unit_test(test_bytes_that_left_the_socket_are_reported),
         cmocka_unit_test(test_plain_http_is_answered_and_hung_up_on),
         cmocka_unit_test(test_plain_http2_passes_for_a_refusal),
-        cmocka_unit_test(test_one_unfinished_handshake_too_many_ends_the_oldest),
+        cmocka_unit_test(test_a_crowd_of_handshakes_ends_only_its_later_ones),
         cmocka_unit_test(test_a_round_takes_a_few_steps_of_handshakes_only),
         cmocka_unit_test(test_a_client_that_only_changes_keys_waits_for_the_next_round),
         cmocka_unit_test(test_a_reload_is_for_new_connections),
