@@ -5,22 +5,23 @@ import asyncio
 import collections
 import concurrent.futures
 import contextlib
+import json
 import math
-import multiprocessing
 import pathlib
 import random
 import resource
 import signal
+import subprocess
 import time
 from collections.abc import Callable
-from multiprocessing.connection import Connection
 
 import goals
+import peers
 import private_clients
 import search
 from backups import BACKUP_MS_MAX, CLUSTER
 from clusters import NODES, Failure
-from company_people import EVERYONE, STORED, Company, Event, Log
+from company_log import EVERYONE, Log
 from connection_clients import Result
 from deployed import Initialized
 from goals import SETTLE_SECONDS, Comparison
@@ -34,7 +35,9 @@ QUICK_PEOPLE = 200
 # How many channels of a kind each person is in, their members, and the kind's share of a person's visits.
 CHANNELS = {"department": (1, 250, 0.1), "project": (6, 50, 0.3), "team": (1, 10, 0.4), "pair": (2, 2, 0.2)}
 EVERY_SECONDS = {"send": 300, "react": 600, "switch": 120, "poll": 30, "search": 1800, "photo": 7200, "reconnect": 1800}
-PHASE_SECONDS = {"steady": 40, "backup": 10, "kill": 20}
+PHASE_SECONDS = {"steady": 60, "backup": 30, "kill": 30}
+STORED = 10  # messages of each person before the run
+PHOTO_BYTES = 1_000_000
 FLAT = 1.3
 
 Phases = dict[str, tuple[float, float]]  # from and to, in seconds from the beginning
@@ -45,15 +48,16 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     group.add_argument("--company-people", type=int, metavar="N", help=f"to compare with a tenth of them ({PEOPLE})")
 
 
-async def populate(company: Company, token: str, people: int) -> None:
-    """API tokens spare the password hashes."""
-    cluster, chance = company.service.cluster, random.Random(1)
-    address = cluster.http_address(company.service.leader)
+async def populate(service: Service, token: str, people: int) -> list[Result]:
+    """Returns the people of the plan. API tokens spare the password hashes."""
+    cluster, chance = service.cluster, random.Random(1)
+    plans: list[Result] = [{"id": user_id(person), "public": [], "attention": {}} for person in range(people)]
+    address = cluster.http_address(service.leader)
     admin = await private_clients.connect(address, token, cluster.tls)
 
     async def hire(person: int) -> None:
         await admin.call("CreateBot", {"userId": user_id(person), "roles": ["member"]})
-        company.tokens[person] = (await admin.call("CreateToken", {"userId": user_id(person)}))["token"]
+        plans[person]["token"] = (await admin.call("CreateToken", {"userId": user_id(person)}))["token"]
 
     async def create(group: tuple[str, list[int], float]) -> None:
         channel, members, share = group
@@ -64,9 +68,9 @@ async def populate(company: Company, token: str, people: int) -> None:
         else:
             await admin.call("CreateChannel", {"channelId": channel})
             for person in members:
-                company.public[person].append(channel)
+                plans[person]["public"].append(channel)
         for person in members:
-            company.attention[person][channel] = share
+            plans[person]["attention"][channel] = share
 
     groups = [(EVERYONE, list(range(people)), 0.0)]
     for kind, (count, size, share) in CHANNELS.items():
@@ -76,28 +80,45 @@ async def populate(company: Company, token: str, people: int) -> None:
     await for_each(range(people), hire)
     await for_each(groups, create)
     admin.transport.abort()
+    return plans
 
 
-def schedule(people: int, phases: Phases) -> list[Event]:
+def schedule(people: int, phases: Phases) -> list[Result]:
     chance = random.Random(2)
     events = [(chance.uniform(begin, end), chance.randrange(people), action)
               for begin, end in phases.values() for action, every in EVERY_SECONDS.items()
               for _ in range(round(people * (end - begin) / every))]
-    return sorted([*events, (sum(phases["backup"]) / 2, 0, "announce")])
+    events.append((phases["backup"][0] + 0.1, 0, "announce"))
+    return [{"at": at, "person": person, "action": action} for at, person, action in sorted(events)]
 
 
-def collect(pipes: list[Connection]) -> list[Log]:
-    try:
-        return [pipe.recv() for pipe in pipes]
-    except EOFError as error:
-        raise Failure("a client process has failed") from error
+class People:
+    """The process of bench/people."""
 
+    def __init__(self, build: pathlib.Path) -> None:
+        program = build / "peers" / "people"
+        peers.run([peers.find_tool("go"), "build", "-buildvcs=false", "-o", program], peers.ROOT / "bench/people")
+        self.process = subprocess.Popen([program], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
+                                        start_new_session=True)  # for the same share of the CPU as a node
 
-def release(pipes: list[Connection]) -> float:
-    now = time.monotonic()
-    for pipe in pipes:
-        pipe.send(now)
-    return now
+    def tell(self, value: object) -> None:
+        print(json.dumps(value), file=self.process.stdin, flush=True)
+
+    def release(self) -> float:
+        now = time.monotonic()
+        self.tell(now)
+        return now
+
+    def await_step(self) -> str:
+        assert self.process.stdout is not None
+        line = self.process.stdout.readline()
+        if not line:
+            raise Failure("the clients' process has failed")
+        return line
+
+    def close(self) -> None:
+        self.process.kill()
+        self.process.wait()
 
 
 def usage(service: Service, clients: list[int], until: float) -> Result:
@@ -118,37 +139,6 @@ def usage(service: Service, clients: list[int], until: float) -> Result:
             "memory": sum(anonymous), "peakRss": max(peak)}
 
 
-def check(logs: list[Log]) -> list[str]:
-    """The people have checked that each visit's sequences have no gap or repeat."""
-    failures = [failure for log in logs for failure in log.failures]
-    sent = {(channel, sequence): (text, done) for log in logs for channel, sequence, text, _, done in log.sends}
-    if len(sent) != sum(len(log.sends) for log in logs):
-        failures.append("two sends got the same sequence")
-    for log in logs:
-        failures += [f"{channel}: {sequence} is not what was acknowledged" for channel, sequence, text, _ in
-                     log.deliveries if sent.get((channel, sequence), [None])[0] != text]
-        failures += [f"{visit} missed a message" for visit in log.visits
-                     if sent.get((visit.channel, visit.last + 1), ("", math.inf))[1] < visit.left_at]
-    return failures
-
-
-def latencies(logs: list[Log], begin: float, end: float) -> Result:
-    """Of what was due between these times, in ms. Reactions and messages with a photo count as sends."""
-    due_at = {(channel, sequence): due for log in logs for channel, sequence, _, due, _ in log.sends}
-    found = collections.defaultdict(list)
-    for log in logs:
-        for what, due, done in [*log.timings, *(("ack", due, done) for *_, due, done in log.sends),
-                                *(("delivery", due_at.get(each[:2], 0), each[3]) for each in log.deliveries)]:
-            if begin <= due < end:
-                found[what].append((done - due) * 1000)
-    result: Result = {}
-    for what, values in found.items():
-        values.sort()
-        result |= {f"{what}Count": len(values), f"{what}P50": values[len(values) // 2],
-                   f"{what}P99": values[math.ceil(len(values) * 0.99) - 1], f"{what}Max": values[-1]}
-    return result
-
-
 class Section(goals.Section):
     failures: list[str]
 
@@ -162,23 +152,18 @@ class Section(goals.Section):
             token, _ = service.register_admin((cluster.work_dir(0) / "setup-code").read_text().strip())
             service.await_flush(token)
             result: Result = {"people": people, "empty": usage(service, [], time.monotonic() + SETTLE_SECONDS)}
-            company, events = Company(service, text), schedule(people, phases)
-            asyncio.run(populate(company, token, people))
-            pipes, clients = [], []
-            for node in range(NODES):  # so that those who reconnect after the kill do not hold up the others
-                ours, theirs = multiprocessing.Pipe()
-                process = multiprocessing.get_context("fork").Process(target=company.run_process,
-                                                                      args=(node, events, theirs))
-                process.start()
-                stack.callback(process.kill)
-                theirs.close()
-                pipes.append(ours)
-                clients.append(process.pid or 0)
-            collect(pipes)
+            team = stack.enter_context(contextlib.closing(People(self.build)))
+            clients = [team.process.pid]
+            team.tell({"addresses": cluster.http_addresses().split(","), "ca": cluster.ca_file.read_text(),
+                        "everyone": EVERYONE, "stored": STORED, "photoBytes": PHOTO_BYTES,
+                        "texts": [each.decode() for each in text.messages(people * STORED)],
+                        "searchWords": [text.word(range(20, 2000)) for _ in range(people)],
+                        "people": asyncio.run(populate(service, token, people)), "events": schedule(people, phases)})
+            team.await_step()
             say(f"company: {people:,} people have joined their channels")
             search.await_index(service, token, people * STORED)
-            release(pipes)
-            collect(pipes)
+            team.release()
+            team.await_step()
             service.await_flush(token)
 
             def back_up() -> float:
@@ -190,7 +175,7 @@ class Section(goals.Section):
                 return time.monotonic() - started
 
             say(f"company: {people:,} people are online")
-            begin = release(pipes)
+            begin = team.release()
             result["steady"] = usage(service, clients, begin + phases["steady"][1])
             backup = stack.enter_context(concurrent.futures.ThreadPoolExecutor(1)).submit(back_up)
             result["backup"] = usage(service, clients, begin + phases["backup"][1])
@@ -199,14 +184,14 @@ class Section(goals.Section):
             cluster.signal_node(leader, signal.SIGKILL)
             cluster.await_end(leader)
             result["kill"] = usage(service, clients, begin + phases["kill"][1])
-            collect(pipes)
-            release(pipes)
-            logs = collect(pipes)
+            team.await_step()
+            team.release()
+            log = Log(**json.loads(team.await_step()))
             result["backup"]["seconds"] = backup.result()
-        self.failures += [f"company: {people:,} people: {each}" for each in check(logs)[:10]]
+        self.failures += [f"company: {people:,} people: {each}" for each in log.check(people)[:10]]
         for name, (first, last) in phases.items():
-            result[name] |= latencies(logs, begin + first, begin + last)
-        return {**result, "retries": collections.Counter(each for log in logs for each in log.retries)}
+            result[name] |= log.latencies(begin + first, begin + last)
+        return {**result, "retries": collections.Counter(log.retries)}
 
     def run(self, say: Callable[[str], None]) -> Result:
         files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
@@ -241,6 +226,8 @@ REPORT = goals.Report("company", lambda document: f"{document['people']:,} peopl
     *(line("empty", text, key) for key, text in USAGE.items()),
     *(line(phase, text, key) for phase in PHASE_SECONDS for key, text in EACH_PHASE.items()),
     line("backup", "its duration, s", "seconds"),
+    line("backup", "a message to everyone, until the last sidebar has it, ms", "badgeMax"),
+    line("kill", "a send of those who stay connected, p99 ms", "connectedAckP99"),
     line("kill", "the longest time offline, ms", "offlineMax"),
     *(per_person("CPU time, us a second", "cpu", 10_000, is_net) for is_net in (False, True)),
     *(per_person("memory, KiB", "memory", 1024, is_net) for is_net in (False, True)),
