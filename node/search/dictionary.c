@@ -2,10 +2,13 @@
  * groups, and are compared and sorted by their heads where possible. */
 #include "search/dictionary.h"
 
-#include "base/array.h"
+#include "base/errors.h"
 #include "base/prefetch.h"
 #include "base/table_hash.h"
 #include "base/unconst.h"
+#include "search/mapped.h"
+
+#include <stdlib.h>
 
 #define HEAD_BYTES 8
 #define BUCKETS_MIN 256
@@ -27,7 +30,7 @@ static struct bytes text_of(const struct dictionary *dictionary,
 static int grow(struct dictionary *dictionary)
 {
     const size_t count = dictionary->bucket_count > 0 ? 2 * dictionary->bucket_count : BUCKETS_MIN;
-    uint32_t *buckets = calloc(count, sizeof(*buckets));
+    uint32_t *buckets = mapped_allocate(count * sizeof(*buckets));
     if (buckets == NULL) {
         return ERR_NOMEM;
     }
@@ -38,7 +41,7 @@ static int grow(struct dictionary *dictionary)
         }
         buckets[at] = (uint32_t)id + 1;
     }
-    free(dictionary->buckets);
+    mapped_free(dictionary->buckets, dictionary->bucket_count * sizeof(*buckets));
     dictionary->buckets = buckets;
     dictionary->bucket_count = count;
     return 0;
@@ -63,7 +66,7 @@ static int find_or_add(struct dictionary *dictionary, struct bytes term, uint32_
         buf_append(&dictionary->texts, term.data, term.size);
     }
     if (buf_failed(&dictionary->texts) ||
-        ARRAY_RESERVE(&dictionary->entries, dictionary->count, &dictionary->capacity) != 0) {
+        MAPPED_RESERVE(&dictionary->entries, dictionary->count, &dictionary->capacity) != 0) {
         return ERR_NOMEM;
     }
     *id = (uint32_t)dictionary->count++;
@@ -126,7 +129,7 @@ static int compare_texts(const void *a, const void *b, void *context)
 
 int dictionary_sort(const struct dictionary *dictionary, struct dictionary_key *keys, size_t count)
 {
-    struct dictionary_key *other = calloc(count + 1, sizeof(*other));
+    struct dictionary_key *other = mapped_allocate(count * sizeof(*other));
     if (other == NULL) {
         return ERR_NOMEM;
     }
@@ -134,7 +137,7 @@ int dictionary_sort(const struct dictionary *dictionary, struct dictionary_key *
         distribute(keys, other, count, shift);
         distribute(other, keys, count, shift + 8);
     }
-    free(other);
+    mapped_free(other, count * sizeof(*other));
     for (size_t start = 0, end = 1; end <= count; end++) {
         if (end < count && keys[end].head == keys[start].head) {
             continue;
@@ -158,8 +161,8 @@ struct bytes dictionary_term(const struct dictionary *dictionary, const struct d
 
 void dictionary_finish(struct dictionary *dictionary)
 {
-    free(dictionary->entries);
-    free(dictionary->buckets);
+    mapped_free(dictionary->entries, dictionary->capacity * sizeof(*dictionary->entries));
+    mapped_free(dictionary->buckets, dictionary->bucket_count * sizeof(*dictionary->buckets));
     buf_finish(&dictionary->texts);
     *dictionary = (struct dictionary){0};
 }

@@ -3,11 +3,14 @@
  */
 #include "search/inverter.h"
 
-#include "base/array.h"
 #include "base/check.h"
+#include "base/errors.h"
 #include "search/dictionary.h"
 #include "search/forms.h"
+#include "search/mapped.h"
 #include "search/words.h"
+
+#include <stdlib.h>
 
 #define END_OF_DOCUMENT UINT32_MAX
 
@@ -35,7 +38,7 @@ struct inverter {
 
 static void push_posting(struct inverter *inverter, uint32_t slot)
 {
-    if (ARRAY_RESERVE(&inverter->postings, inverter->posting_count, &inverter->posting_capacity) !=
+    if (MAPPED_RESERVE(&inverter->postings, inverter->posting_count, &inverter->posting_capacity) !=
         0) {
         inverter->error = ERR_NOMEM;
         return;
@@ -47,7 +50,7 @@ static void post(struct inverter *inverter, uint32_t id)
 {
     struct dictionary_entry *entry = &inverter->dictionary.entries[id];
     if (entry->last_number <= inverter->flushed_number) {
-        if (ARRAY_RESERVE(&inverter->keys, inverter->key_count, &inverter->key_capacity) != 0) {
+        if (MAPPED_RESERVE(&inverter->keys, inverter->key_count, &inverter->key_capacity) != 0) {
             inverter->error = ERR_NOMEM;
             return;
         }
@@ -211,7 +214,8 @@ static void invert(const struct inverter *inverter, uint32_t *ends, uint32_t *do
 
 static int write_lists(struct inverter *inverter, struct postings_writer *out)
 {
-    uint32_t *ends = calloc(inverter->key_count + inverter->posting_count, sizeof(*ends));
+    const size_t bytes = (inverter->key_count + inverter->posting_count) * sizeof(uint32_t);
+    uint32_t *ends = mapped_allocate(bytes);
     if (ends == NULL) {
         return ERR_NOMEM;
     }
@@ -226,7 +230,7 @@ static int write_lists(struct inverter *inverter, struct postings_writer *out)
                           documents + start, ends[key->slot] - start);
         start = ends[key->slot];
     }
-    free(ends);
+    mapped_free(ends, bytes);
     return rc;
 }
 
@@ -253,8 +257,8 @@ static void free_memory(struct inverter *inverter)
     buf_finish(&inverter->stems);
     buf_finish(&inverter->text);
     buf_finish(&inverter->stem);
-    free(inverter->keys);
-    free(inverter->postings);
+    mapped_free(inverter->keys, inverter->key_capacity * sizeof(*inverter->keys));
+    mapped_free(inverter->postings, inverter->posting_capacity * sizeof(*inverter->postings));
 }
 
 void inverter_release(struct inverter *inverter)

@@ -96,8 +96,7 @@ int merge_shard(struct segments *segments, struct postings_writer *out, int64_t 
     const int rc = segments_load(segments, shard);
     for (size_t i = 0; rc == 0 && i + 1 < segments->count; i++) {
         const struct segment *segment = &segments->items[i];
-        const struct segment *last = &segments->items[segments->count - 1];
-        const uint32_t later = last->first + last->count - segment->first - segment->count;
+        const uint32_t later = segments_count_documents(segments) - segment->first - segment->count;
         if (is_full || later >= MERGE_RATIO * segment->count) {
             return merge_segments(segment, segments->count - i, out);
         }

@@ -21,7 +21,8 @@ static uint8_t *put_number(uint8_t *at, size_t number)
     return at + 1;
 }
 
-/* Returns SHARD_DOCUMENTS_MAX or more if it is malformed. */
+/* Returns SHARD_DOCUMENTS_MAX or more if it is malformed. Unlike bytes_reader_take_varint() it is
+ * inlined, since every posting passes here. */
 static inline uint32_t take_number(const uint8_t **at, const uint8_t *end)
 {
     uint32_t number = 0;

@@ -29,6 +29,7 @@ struct scanner {
 
 struct shard {
     int64_t id;
+    uint64_t document_count;
     const uint8_t *zones;
     /* The zones that are left to scan: from `first` to before `end`. */
     size_t first;
@@ -103,8 +104,12 @@ static int visit(struct scanner *scanner, struct shard *shard, uint64_t number, 
 static int scan_segment(struct scanner *scanner, struct shard *shard, struct segment segment,
                         struct scan *scan)
 {
-    int rc = expression_match(scan->expression, &scanner->cursor, segment, &scanner->scratch,
-                              &scanner->found);
+    int rc = scan->enters_zone(scan); /* it may have to end, also without a match */
+    if (rc != 0) {
+        return rc;
+    }
+    rc = expression_match(scan->expression, &scanner->cursor, segment, &scanner->scratch,
+                          &scanner->found);
     if (rc != 0) {
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }
@@ -161,6 +166,8 @@ static int scan_shard(struct scanner *scanner, struct shard *shard, struct scan 
     int rc = segments_load(&scanner->segments, shard->id);
     if (rc == 0 && segments->count == 0) {
         rc = scan_fts5(scanner, shard, scan);
+    } else if (rc == 0 && segments_count_documents(segments) != shard->document_count) {
+        rc = ERR_CORRUPT;
     }
     for (size_t i = segments->count; i > 0 && rc == 0; i--) {
         const struct segment segment = segments->items[i - 1];
@@ -179,6 +186,7 @@ int scanner_run(struct scanner *scanner, struct scan *scan)
     scanner->block_id = 0;
     while (rc == 0 && (rc = database_step(scanner->shards)) == 0) {
         struct shard shard = {.id = sqlite3_column_int64(scanner->shards, 0),
+                              .document_count = (uint64_t)sqlite3_column_int64(scanner->shards, 2),
                               .entered = SIZE_MAX,
                               .zones = sqlite3_column_blob(scanner->shards, 1)};
         shard.end = (size_t)sqlite3_column_bytes(scanner->shards, 1) / ZONE_BYTES;
@@ -199,7 +207,7 @@ int scanner_open(const char *dir, struct scanner **out)
     if (rc == 0) {
         scanner->segments.database = scanner->cursor.database = scanner->database;
         rc = database_prepare(scanner->database, &scanner->shards,
-                              "SELECT id, zones FROM shards ORDER BY id DESC");
+                              "SELECT id, zones, documents FROM shards ORDER BY id DESC");
     }
     if (rc == 0) {
         rc = database_prepare(scanner->database, &scanner->block,

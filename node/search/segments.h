@@ -29,6 +29,13 @@ struct segments {
     size_t count;
 };
 
+static inline uint32_t segments_count_documents(const struct segments *segments)
+{
+    const size_t last = segments->count - 1;
+    return segments->count > 0 ? segments->items[last].first + segments->items[last].count : 0;
+}
+
+/* It ends at a gap. */
 int segments_load(struct segments *segments, int64_t shard);
 /* Removes the posting lists of the shard's documents from `first` on, but not those of `kept`. */
 int segments_remove(sqlite3 *database, int64_t shard, uint32_t first, int64_t kept);

@@ -111,7 +111,7 @@ struct folder {
     struct buf *out;
     struct buf *signed_words; /* may be NULL */
     bool keeps_accents;
-    bool has_non_ascii;
+    bool has_non_ascii; /* letters or their marks */
     enum character_class last_class;
     int32_t last_point;
     size_t last_offset; /* of that point in `out` */
@@ -193,6 +193,7 @@ static void fold_point(struct folder *folder, int32_t point)
 {
     /* Some writers of Khmer or Thai mark the ends of words invisibly. No reader types that. */
     if (IS_IN(ignored, point) || (point == ZERO_WIDTH_SPACE && folder->last_class == RUN)) {
+        folder->has_non_ascii |= folder->last_class == LETTER;
         (void)compose(folder, point, LETTER);
         return;
     }
@@ -203,6 +204,7 @@ static void fold_point(struct folder *folder, int32_t point)
     const utf8proc_option_t options = UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD;
     utf8proc_ssize_t count = 0;
     if (class == LETTER || class == RUN) {
+        folder->has_non_ascii = true;
         count = utf8proc_decompose_char(point, parts, EXPANSION_MAX, options, NULL);
     }
     if (count <= 0 || count > EXPANSION_MAX) {
@@ -321,7 +323,6 @@ static bool fold_text(struct folder *folder, struct bytes text)
             begin_character(folder, SEPARATOR);
             at++;
         } else {
-            folder->has_non_ascii = true;
             fold_point(folder, (int32_t)text_code_point((struct bytes){data + at, size}));
             at += size;
         }

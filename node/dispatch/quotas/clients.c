@@ -97,7 +97,7 @@ void clients_destroy(struct clients *clients)
 
 /* ---- the table ---- */
 
-static size_t write_key(const struct dispatch_caller *caller, char key[KEY_BYTES_MAX + 1])
+static size_t write_key(const struct dispatch_caller *caller, char key[KEY_BYTES_MAX])
 {
     const char *name = caller->address != NULL ? caller->address : "";
     if (caller->principal != NULL) {
@@ -111,7 +111,7 @@ static size_t write_key(const struct dispatch_caller *caller, char key[KEY_BYTES
 
 bool clients_is_caller(const struct client *client, const struct dispatch_caller *caller)
 {
-    char key[KEY_BYTES_MAX + 1];
+    char key[KEY_BYTES_MAX];
     return client == NULL || (write_key(caller, key) == client->key_size &&
                               memcmp(key, client->key, client->key_size) == 0);
 }
@@ -140,7 +140,7 @@ static void forget_some(struct clients *clients, uint64_t now_ns)
 static struct client *find_or_add(struct clients *clients, const struct dispatch_caller *caller,
                                   uint64_t now_ns)
 {
-    char key[KEY_BYTES_MAX + 1];
+    char key[KEY_BYTES_MAX];
     size_t size = write_key(caller, key);
     struct client *client;
     HASH_FIND(by_key, clients->table, key, size, client);
@@ -291,7 +291,7 @@ bool clients_request(struct clients *clients, const struct dispatch_caller *call
 
 bool clients_may_request(struct clients *clients, const struct dispatch_caller *caller)
 {
-    char key[KEY_BYTES_MAX + 1];
+    char key[KEY_BYTES_MAX];
     size_t size = write_key(caller, key);
     struct client *client;
     pthread_mutex_lock(&clients->lock);

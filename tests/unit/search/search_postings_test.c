@@ -161,7 +161,6 @@ static void test_a_malformed_chunk_is_an_error(void **state)
         "00016103000010",     /* the same in a bitmap */
         "0001610400000000",   /* a list that is longer than a bitmap */
         "000161010000016201", /* the second entry ends early */
-        "0001610100",         /* its key is not its last term, which would repeat it forever */
     };
     const struct segment segment = {1, 0, 20};
     sqlite3 *database;
@@ -173,13 +172,46 @@ static void test_a_malformed_chunk_is_an_error(void **state)
                      0);
     assert_int_equal(read_all(database, segment), ERR_NOT_FOUND);
     for (size_t i = 0; i < sizeof(chunks) / sizeof(*chunks); i++) {
-        assert_int_equal(database_run(database,
-                                      "UPDATE postings SET last_term = x'62', chunk = x'%s'",
-                                      chunks[i]),
-                         0);
+        assert_int_equal(database_run(database, "UPDATE postings SET chunk = x'%s'", chunks[i]), 0);
         assert_int_equal(read_all(database, segment), ERR_CORRUPT);
     }
+    /* A key that is not the last term must not repeat the chunk forever. */
+    assert_int_equal(
+        database_run(database, "UPDATE postings SET last_term = x'62', chunk = x'0001610113'"), 0);
+    assert_int_equal(read_all(database, segment), ERR_CORRUPT);
     sqlite3_close(database);
+}
+
+static void test_a_missing_segment_is_damage(void **state)
+{
+    struct searching s;
+    sqlite3 *database;
+    open_with_channel(&s, 0);
+    for (size_t i = 0; i < 3; i++) {
+        send_range(&s, i, i + 1, write_residues);
+    }
+    stop_search(&s);
+    assert_int_equal(database_open_writer(s.dir, &database), 0);
+    assert_int_equal(database_run(database, "DELETE FROM postings WHERE segment = %lld",
+                                  (long long)segment_id((struct segment){1, 1, 1})),
+                     0);
+    database_close_writer(database);
+    start_search(&s);
+    assert_int_equal(count_hits(&s, "all"), 3);
+    assert_int_equal(metric_of(&s, "rebuilds_total"), 1);
+    searching_close(&s);
+}
+
+static void test_forms_are_found_beside_symbols_and_accents(void **state)
+{
+    struct searching s;
+    open_with_channel(&s, 0);
+    s.matches_forms = true;
+    apply(&s.chat, send_command("a", "", "“walking” ❤️ — it’s fine"));
+    apply(&s.chat, send_command("a", "", "cafe\u0301s, walked 東京"));
+    assert_int_equal(count_hits(&s, "walks"), 2);
+    assert_int_equal(count_hits(&s, "café"), 1);
+    searching_close(&s);
 }
 
 /* A character beyond ASCII makes the same text take the general path. */
@@ -214,6 +246,8 @@ int main(void)
         cmocka_unit_test(test_single_messages_leave_few_segments),
         cmocka_unit_test(test_more_terms_than_the_inverter_holds_are_all_found),
         cmocka_unit_test(test_a_malformed_chunk_is_an_error),
+        cmocka_unit_test(test_a_missing_segment_is_damage),
+        cmocka_unit_test(test_forms_are_found_beside_symbols_and_accents),
         cmocka_unit_test(test_plain_text_folds_as_any_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

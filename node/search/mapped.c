@@ -1,0 +1,44 @@
+/* Large arrays are mappings of their own, and small ones come from malloc. */
+#include "search/mapped.h"
+
+#include "base/array.h"
+
+#include <sys/mman.h>
+
+#define MAPPED_BYTES_MIN (128u << 10)
+
+void *mapped_allocate(size_t bytes)
+{
+    if (bytes < MAPPED_BYTES_MIN) {
+        return calloc(1, bytes + 1);
+    }
+    void *memory = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+    return memory != MAP_FAILED ? memory : NULL;
+}
+
+void mapped_free(void *memory, size_t bytes)
+{
+    if (bytes < MAPPED_BYTES_MIN) {
+        free(memory);
+    } else if (memory != NULL) {
+        (void)munmap(memory, bytes);
+    }
+}
+
+int mapped_grow(void *array, size_t *capacity, size_t element_size)
+{
+    const size_t grown = *capacity != 0 ? 2 * *capacity : ARRAY_CAPACITY_MIN;
+    void *moved = mapped_allocate(grown * element_size);
+    if (moved == NULL) {
+        return ERR_NOMEM;
+    }
+    void *elements;
+    memcpy((void *)&elements, array, sizeof(elements)); /* a pointer of any type */
+    if (*capacity != 0) {
+        memcpy(moved, elements, *capacity * element_size);
+    }
+    mapped_free(elements, *capacity * element_size);
+    memcpy(array, (const void *)&moved, sizeof(moved));
+    *capacity = grown;
+    return 0;
+}

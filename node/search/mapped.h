@@ -1,0 +1,18 @@
+/* Arrays that return their memory to the system when they are freed. malloc would keep megabytes of
+ * them for as long as the indexer's thread lives. The caller remembers each one's size. */
+#ifndef RAFTOGRAM_SEARCH_MAPPED_H
+#define RAFTOGRAM_SEARCH_MAPPED_H
+
+#include <stddef.h>
+
+/* Returns zeroed memory, or NULL. */
+void *mapped_allocate(size_t bytes);
+/* Accepts NULL. */
+void mapped_free(void *memory, size_t bytes);
+
+/* As ARRAY_RESERVE(). */
+#define MAPPED_RESERVE(array, count, capacity) \
+    ((count) < *(capacity) ? 0 : mapped_grow((void *)(array), (capacity), sizeof(**(array))))
+int mapped_grow(void *array, size_t *capacity, size_t element_size);
+
+#endif
