@@ -497,6 +497,7 @@ export class Client {
   #quorumTimer = null;
   #quorumRounds = 0;
   #clusterId;
+  #nextLearningAt = 0;
   #calls = new Map(); // id -> call, in the order made
   #queueBytes = 0;
   #nextId = 1;
@@ -1289,7 +1290,8 @@ export class Client {
 
   // A connection from before the first election has results now, which a restore would outdate. Only hello has the id.
   #learnCluster() {
-    if (this.#options[ANONYMOUS] || this.#anonymousClients.size > 0) return;
+    if (this.#options[ANONYMOUS] || this.#anonymousClients.size > 0 || now() < this.#nextLearningAt) return;
+    this.#nextLearningAt = now() + this.#options.backoffMaxMs;
     const socket = this.#socket;
     const client = new Client([this.url], { ...this.#options, [ANONYMOUS]: true });
     this.#anonymousClients.add(client);
