@@ -168,7 +168,13 @@ func (p *person) sendPhoto(float64) error {
 }
 
 func (p *person) search(float64) error {
-	return p.call("SearchMessages", object{"query": pick(p.company.SearchWords), "limit": 20}, nil)
+	var result struct {
+		Hits      []struct{}
+		IsPartial bool
+	}
+	err := p.call("SearchMessages", object{"query": pick(p.company.SearchWords), "limit": 20}, &result)
+	p.company.note("searches", []any{len(result.Hits), result.IsPartial})
+	return err
 }
 
 func (p *person) poll(float64) error {

@@ -11,8 +11,8 @@ import (
 	"log"
 	"math/rand/v2"
 	"os"
+	"regexp"
 	"runtime/debug"
-	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -50,6 +50,7 @@ type company struct {
 }
 
 var (
+	addresses    = regexp.MustCompile(`(127\.[\d.:]+(->)?)+`)
 	started      = time.Now()
 	startSeconds = readMonotonicClock()
 )
@@ -84,6 +85,11 @@ func (c *company) spawn(what string, due float64, work func() error) {
 	})
 }
 
+// noteRetry leaves out the addresses, so that equal causes can be counted.
+func (c *company) noteRetry(cause string) {
+	c.note("retries", []any{addresses.ReplaceAllString(cause, ""), now()})
+}
+
 // retry backs off as raftogram.js does.
 func (c *company) retry(attempt func() error) error {
 	for deadline, pause := now()+patience, backoffSeconds; ; pause = min(1, 2*pause) {
@@ -91,7 +97,7 @@ func (c *company) retry(attempt func() error) error {
 		if err == nil || now() > deadline {
 			return err
 		}
-		c.note("retries", err.Error()[strings.LastIndex(err.Error(), ":")+1:]) // without addresses
+		c.noteRetry(err.Error())
 		sleep(pause * (1 + rand.Float64()) / 2)
 	}
 }

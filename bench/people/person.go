@@ -189,7 +189,7 @@ func (p *person) take(s *session, notification frame) {
 	case "channels":
 		err = p.takeChannels(s, notification.Body)
 	case "ended":
-		p.company.note("retries", "a subscription has ended: "+string(notification.Body))
+		p.company.noteRetry("a subscription has ended: " + string(notification.Body))
 		s.abort()
 	}
 	if err != nil {

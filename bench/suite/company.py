@@ -181,6 +181,7 @@ class Section(goals.Section):
             result["backup"] = usage(service, clients, begin + phases["backup"][1])
             time.sleep(0.5)  # so that the calls in flight at the kill belong to its phase
             leader = cluster.await_leader()
+            killed_at = time.monotonic()
             cluster.signal_node(leader, signal.SIGKILL)
             cluster.await_end(leader)
             result["kill"] = usage(service, clients, begin + phases["kill"][1])
@@ -188,10 +189,11 @@ class Section(goals.Section):
             team.release()
             log = Log(**json.loads(team.await_step()))
             result["backup"]["seconds"] = backup.result()
-        self.failures += [f"company: {people:,} people: {each}" for each in log.check(people)[:10]]
+        self.failures += [f"company: {people:,} people: {each}" for each in log.check(people, killed_at)[:10]]
         for name, (first, last) in phases.items():
             result[name] |= log.latencies(begin + first, begin + last)
-        return {**result, "retries": collections.Counter(log.retries)}
+        return {**result, "retries": collections.Counter(cause for cause, _ in log.retries),
+                "partialSearches": sum(is_partial for _, is_partial in log.searches)}
 
     def run(self, say: Callable[[str], None]) -> Result:
         files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]

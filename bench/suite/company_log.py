@@ -8,6 +8,8 @@ from typing import Any
 from connection_clients import Result
 
 EVERYONE = "everyone"
+PLANNED = "the connection was closed"  # as a person who reconnects does it
+SEARCHES_MIN = 20  # of random words, so that one has a hit
 
 
 def empty() -> Any:
@@ -23,12 +25,16 @@ class Log:
     timings: list[tuple[str, float, float]] = empty()  # what, due, done
     visits: list[Result] = empty()  # a channel, the last sequence that had arrived, and when the person left
     badges: list[float] = empty()  # when each person's sidebar had the message to everyone
-    retries: list[str] = empty()
+    searches: list[tuple[int, bool]] = empty()  # hits, and whether it was partial
+    retries: list[tuple[str, float]] = empty()  # the cause, and when
     failures: list[str] = empty()
 
-    def check(self, people: int) -> list[str]:
+    def check(self, people: int, killed_at: float) -> list[str]:
         """The people have checked that each visit's sequences have no gap or repeat."""
-        failures = list(self.failures)
+        failures = self.failures + [f"before the kill: {cause}" for cause, at in self.retries
+                                    if at < killed_at and cause != PLANNED]
+        if len(self.searches) >= SEARCHES_MIN and not any(hits for hits, _ in self.searches):
+            failures.append("no search has found anything")
         sent = {(channel, sequence): (text, done) for channel, sequence, text, _, done in self.sends}
         if len(sent) != len(self.sends):
             failures.append("two sends got the same sequence")

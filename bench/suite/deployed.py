@@ -108,7 +108,9 @@ class Deployment:
         self.system, self.work = system, work
         self.cluster = self.KINDS[work](folder, daemon, f"{system}-{work}")
         self.service = Service(self.cluster)
-        self.flags: list[object] = ["-text-file", write_text(folder)]
+        text = write_text(folder)
+        self.flags: list[object] = ["-text-file", text]
+        self.word = text.read_bytes()[:100].split()[0].decode()  # of each round's first message
         self.token = ""
 
     def start(self, _: measure.Bench) -> None:
@@ -135,11 +137,18 @@ class Deployment:
         self.service.await_flush(self.token)
         return seconds
 
+    def check_index(self, clients: list[Client], since_ms: int) -> None:
+        request = {"query": self.word, "limit": 1, "afterUnixMs": since_ms}
+        if self.work == "init-write" and not all(each.call("SearchMessages", request).get("hits") for each in clients):
+            raise Failure(f"a node does not find {self.word} in this round's messages")
+
     def load(self, bench: measure.Bench, flags: list[object]) -> Result:
         to = self.cluster.address(self.cluster.await_leader())
+        since_ms = int(time.time() * 1000)
         with self.service.clients(self.token) as clients:
             result = measure_sends(self.cluster, lambda: bench.run("lean-send", "-to", to, *self.flags, *flags),
                                    lambda: self.settle(clients))
+            self.check_index(clients, since_ms)
         return {**result, "system": self.system, "work": self.work}
 
 

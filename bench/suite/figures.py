@@ -23,17 +23,21 @@ LOADS = [("unary sends, 1 in flight", ("write", 1, 1)),
          ("unary sends, 64 in flight", ("write", 64, 1)),
          ("the same over WebSocket", ("ws-write", 64, 1)),
          ("unary sends, 256 in flight", ("write", 256, 1)),
-         ("the same as `init` configures it", ("init-write", 256, 1)),
          ("Publish, 256 frames of one message", ("publish", 256, 1)),
          ("Publish, 16 frames of 64", ("publish", 16, 64)),
          ("linearizable reads, 64 in flight", ("read", 64, 1))]
+# A name, the work and the system.
+DEPLOYED = [("raftogram, plain", "plain-write", "raftogram"),
+            ("with TLS, a login and a private channel", "unindexed-write", "raftogram"),
+            ("also with search, as `init` configures it", "init-write", "raftogram"),
+            ("NATS with TLS, a password and syncing", "init-write", "nats-secure")]
 README_TEXT = (
-    "Three nodes without TLS, logins and search take {plain[0]} times as many writes a second as etcd {etcd}, but "
-    "only {init[0]} times with all three, as `init` configures them. They take {plain[1]} times as many as NATS "
-    "JetStream {nats} when it too syncs each write, but are behind it with `init`'s settings ({init[1]}), and behind "
-    "its default of not syncing ({plain[2]}, or {init[2]} with `init`'s).")
-INIT_TEXT = ("`init` turns on TLS, logins and search, and its row sends to a private channel from a slower client. "
-             "The other rows and the peers have none of these.")
+    "With TLS, logins and search, as `init` configures them, three nodes take {etcd_ratio} times as many writes a "
+    "second as etcd {etcd} does without these. They take {secure_ratio} times as many as NATS JetStream {nats} with "
+    "TLS, a password and a sync for each write, but are behind its default, which has none of these "
+    "({default_ratio} times).")
+DEPLOYED_TEXT = (f"Unary sends of made-up text with ids, {IN_FLIGHT} in flight. The rate runs until the last message "
+                 "can be found on every node. NATS indexes nothing.")
 
 Load = tuple[str, int, int]
 
@@ -142,6 +146,7 @@ class Figures:
     def missing(self) -> list[str]:
         """What the documents show and the run lacks."""
         wanted = {name: self.of_load(load, "raftogram") for name, load in LOADS}
+        wanted |= {name: self.of(work, system, IN_FLIGHT) for name, work, system in DEPLOYED}
         wanted |= {peer: self.of("publish", peer, 256) for peer in PEERS}
         wanted |= {name: self.other("gap", "raftogram", signal=name) for name in ("SIGKILL", "SIGTERM")}
         wanted |= {"fan-out": self.fanout("raftogram", 0, "deliveries"), "fill": self.other("fill", "raftogram")}
@@ -160,6 +165,18 @@ class Figures:
 
         return [[name, cell(load, 1000, "latencyUs", "p50"), cell(load, 1000, "latencyUs", "p99"),
                  cell(load, 1, "serverCpuUs")] for name, load in LOADS]
+
+    @staticmethod
+    def client_cores(runs: list[Result]) -> float | None:
+        return ratio(middle(runs, "clientCpuSeconds"), middle(runs, "measuredSeconds"))
+
+    def deployed_rows(self) -> list[list[str]]:
+        def row(name: str, runs: list[Result]) -> list[str]:
+            return [name, ranged(runs, "messages"),
+                    *(number(middle(runs, "latencyUs", part) / 1000) for part in ("p50", "p99")),
+                    number(middle(runs, "serverCpuUs")), number(self.client_cores(runs))]
+
+        return [row(name, self.of(work, system, IN_FLIGHT)) for name, work, system in DEPLOYED]
 
     def fanout(self, system, rate, *path):
         return middle(self.of("fan-out", system, 4096 if rate else 512, 1, float(rate)), *path)
@@ -235,6 +252,8 @@ class Figures:
                self.deployed_ratio((work, "raftogram"), ("plain-write", "raftogram"), "serverCpuUs"), most, goal)
               for text, work, goal in (("such a send", "init-write", 2.2),
                                        ("one without search", "unindexed-write", 1.25))),
+            ("CPU time of their client (cores)", self.client_cores(self.of("init-write", "raftogram", IN_FLIGHT)),
+             most, 0.1),
             ("leader CPU time per send, 256 in flight (us)",
              middle(self.of("write", "raftogram", 256), "leaderCpuUs"), most, 35),
             ("send p50, 1 in flight, vs etcd", self.against(("write", 1, 1), "etcd", *p50), most, 0.5),
@@ -257,7 +276,7 @@ class Figures:
     def section(self):
         return "\n".join([
             wrapped(f"Messages a second, with three nodes and {self.document['options']['size']}-byte payloads: median "
-                    f"(range). {INIT_TEXT}"),
+                    "(range). No system has TLS or logins here."),
             table(["workload", "raftogram", *self.peer_names()], self.rate_rows()),
             wrapped("Each cell below lists raftogram / etcd / NATS without syncing. "
                     "CPU time is that of all three nodes."),
@@ -266,14 +285,22 @@ class Figures:
                    "p50 at 100 messages a second, ms", "p99, ms"], self.fanout_rows()),
             table(["", "raftogram", "etcd", "NATS"], self.life_rows())])
 
+    def deployed_section(self) -> str:
+        return wrapped(DEPLOYED_TEXT) + "\n" + table(
+            ["three nodes", "sends a second", "p50, ms", "p99, ms", "CPU time of a send, us", "the client, cores"],
+            self.deployed_rows())
+
     def short(self) -> str:
         """The README's sentences: the range over the runs of our ratios to the peers, for unary sends."""
         runs = [Figures({"runs": results}) for results in group(self.document["runs"], "run").values()]
 
-        def ratios(work: str) -> list[str]:
-            return [bounds([run.against((work, 256, 1), peer, "messages") for run in runs], number) for peer in PEERS]
+        def ratios(work: str, peer: str) -> str:
+            return bounds([run.deployed_ratio(("init-write", "raftogram"), (work, peer), "messages") for run in runs],
+                          number)
 
-        return wrapped(README_TEXT.format(plain=ratios("write"), init=ratios("init-write"), **versions(self.document)))
+        return wrapped(README_TEXT.format(
+            etcd_ratio=ratios("write", "etcd"), secure_ratio=ratios("init-write", "nats-secure"),
+            default_ratio=ratios("write", "nats"), **versions(self.document)))
 
 
 def print_goals(document: Result) -> None:
@@ -287,6 +314,7 @@ def write(document: Result, root: pathlib.Path, say: Callable[[str], None]) -> N
         say(f"{PAGE} and README.md keep the core's tables: this run lacks {'; '.join(missing)}")
         return
     replace_section(root / PAGE, "figures", figures.section())
+    replace_section(root / PAGE, "deployed", figures.deployed_section())
     replace_section(root / "README.md", "figures", figures.short())
     (root / PLOT).write_text(report.plot(document))
     record_run(root, "core", document)
