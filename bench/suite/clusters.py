@@ -150,7 +150,7 @@ class Cluster:
         """After a restart: there is a leader, and the node that came back takes part."""
         self.await_leader(seconds)
 
-    def addresses(self, first=None):
+    def addresses(self, first=None) -> str:
         """All addresses, those of `first` in front."""
         order = list(range(len(self.processes)))
         if first is not None:
@@ -229,7 +229,7 @@ class Raftogram(Cluster):
     def http_address(self, index) -> str:
         return f"{HOST}:{self.ports[index][1]}"
 
-    def http_addresses(self):
+    def http_addresses(self) -> str:
         return ",".join(self.http_address(index) for index in range(len(self.processes)))
 
     def url(self, index: int, path: str) -> str:
