@@ -2,6 +2,7 @@
  * a large share of the cores that the client shares with the servers. Like gRPC's libraries, it
  * sends its headers once, and then their places in HPACK's table. */
 #include "base/check.h"
+#include "base/container.h"
 #include "base/errors.h"
 #include "base/thread.h"
 #include "bench/load/requests.h"
@@ -142,7 +143,7 @@ static void add_request(struct lean_target *target, struct operation *operation)
 
 static void lean_start(struct target *base, struct operation *operation)
 {
-    struct lean_target *target = (struct lean_target *)(void *)base;
+    struct lean_target *target = CONTAINER_OF(base, struct lean_target, base);
     pthread_mutex_lock(&target->lock);
     list_push_back(&target->waiting, &operation->link);
     pthread_mutex_unlock(&target->lock);
@@ -150,7 +151,7 @@ static void lean_start(struct target *base, struct operation *operation)
 
 static void lean_flush(struct target *base)
 {
-    struct lean_target *target = (struct lean_target *)(void *)base;
+    struct lean_target *target = CONTAINER_OF(base, struct lean_target, base);
     pthread_mutex_lock(&target->lock);
     while (!list_is_empty(&target->waiting) &&
            target->window_bytes >= target->options->payload_bytes + REQUEST_EXTRA_BYTES) {
@@ -293,7 +294,7 @@ static void lean_free(struct lean_target *target)
 
 static void lean_destroy(struct target *base)
 {
-    struct lean_target *target = (struct lean_target *)(void *)base;
+    struct lean_target *target = CONTAINER_OF(base, struct lean_target, base);
     target->is_ending = true;
     pthread_join(target->reader, NULL);
     lean_free(target);

@@ -88,7 +88,7 @@ void tcp_write(struct tcp *tcp, struct buf *out)
         const uint8_t *rest = out->data + sent;
         ssize_t count = tcp->tls != NULL ? SSL_write(tcp->tls, rest, (int)(out->size - sent))
                                          : send(tcp->fd, rest, out->size - sent, MSG_NOSIGNAL);
-        if (count <= 0 && (tcp->tls != NULL || errno != EINTR)) {
+        if (count == 0 || (count < 0 && (tcp->tls != NULL || errno != EINTR))) {
             (void)shutdown(tcp->fd, SHUT_RDWR);
             break;
         }
