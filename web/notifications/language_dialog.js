@@ -32,8 +32,9 @@ export function openLanguageDialog(client, hasAccount) {
     const tag = choice.value;
     const isShared = hasAccount && await storeInAccount(client, tag);
     if (!storeTag(isShared ? tag : tag + ONLY_HERE)) throw new Error(t('This browser does not let the site store the language. Allow site data and try again.'));
-    const isReady = tag === 'en' || await Promise.race([download(catalogUrl(tag)), new Promise((done) => { setTimeout(done, CATALOG_PATIENCE_MS); })]);
-    if (!isReady) return t('Your choice is saved, but the language cannot be loaded right now. It applies at a later start.');
+    // A node that refuses the catalog has been upgraded, and the reload gets its new one.
+    const response = tag === 'en' ? '' : await Promise.race([download(catalogUrl(tag)), new Promise((done) => { setTimeout(done, CATALOG_PATIENCE_MS); })]);
+    if (response === undefined) return t('Your choice is saved, but the language cannot be loaded right now. It applies at a later start.');
     if (dialog.open) window.location.reload();
     return '';
   }

@@ -67,6 +67,14 @@ test('a language whose catalog cannot be loaded is saved, and the dialog says so
   assert.equal(await languageOf(eve), 'ja');
 });
 
+test('a page from before an upgrade reloads to get the chosen language', async () => {
+  const fay = await scene.team.register((await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code, 'fay');
+  const page = await scene.open(fay, '', { locale: 'en-US' });
+  await page.route('**/ja.json', (route) => route.fulfill({ status: 404 }), { times: 1 });
+  await choose(page, '日本語');
+  await speaks(page, 'ja');
+});
+
 test('a translation is text, a missing one is English, and a name cannot pass for a translated label', async () => {
   await scene.root.call('SetProfile', { displayName: 'Netzhаken' }, RETRY); // with a Cyrillic а
   const page = await scene.open(scene.bob, '#general', { locale: 'de' });
