@@ -497,7 +497,8 @@ export class Client {
   #quorumTimer = null;
   #quorumRounds = 0;
   #clusterId;
-  #nextLearningAt = 0;
+  #learningFor = null; // the socket whose hello had no cluster id
+  #learnTimer = null;
   #calls = new Map(); // id -> call, in the order made
   #queueBytes = 0;
   #nextId = 1;
@@ -979,6 +980,7 @@ export class Client {
     clearTimeout(this.#renewTimer);
     clearTimeout(this.#watchTimer);
     clearTimeout(this.#quorumTimer);
+    clearTimeout(this.#learnTimer);
     const socket = this.#socket;
     this.#socket = null;
     this.#inflating = null;
@@ -1290,15 +1292,17 @@ export class Client {
 
   // A connection from before the first election has results now, which a restore would outdate. Only hello has the id.
   #learnCluster() {
-    if (this.#options[ANONYMOUS] || this.#anonymousClients.size > 0 || now() < this.#nextLearningAt) return;
-    this.#nextLearningAt = now() + this.#options.backoffMaxMs;
+    if (this.#options[ANONYMOUS] || this.#clusterId) return;
     const socket = this.#socket;
+    this.#learningFor = socket;
     const client = new Client([this.url], { ...this.#options, [ANONYMOUS]: true });
     this.#anonymousClients.add(client);
     client.on('state', ({ state }) => {
       if (state === 'connecting' || !this.#anonymousClients.delete(client)) return;
       client.close();
-      if (this.#socket === socket) this.#checkCluster(client.#clusterId);
+      if (this.#socket !== socket) return;
+      this.#checkCluster(client.#clusterId);
+      if (!this.#clusterId) this.#learnTimer = setTimeout(() => this.#learnCluster(), this.#options.backoffMaxMs);
     });
   }
 
@@ -1626,7 +1630,7 @@ export class Client {
     if (!call) return;
     if (!error) {
       if (isTimed(call)) this.#measure(call);
-      if (!this.#clusterId && this.#leader?.hasQuorum) this.#learnCluster();
+      if (this.#leader?.hasQuorum && this.#learningFor !== this.#socket) this.#learnCluster();
       if (unchanged) {
         call.resolve({ isChanged: false, tag: call.tag });
         return;

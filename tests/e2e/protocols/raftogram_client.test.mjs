@@ -401,11 +401,14 @@ test('a client that connected before the first election notices a restore, also 
   const [socket] = network.sockets;
   Object.assign(network.hello, { clusterId: 'c1', hasQuorum: true });
   socket.notify('leader', { role: 'follower', leaderId: 'node2', hasQuorum: true });
+  network.down.add('ws://a/ws');
   const read = client.call('ReadHistory', { channelId: 'general' });
   socket.answer(await network.request('ReadHistory'), {});
   await read;
+  await until('a failed attempt to learn the cluster id', () => network.sockets[1]?.isClosed);
+  network.down.clear();
   await until('the cluster id', () => client.clusterId === 'c1');
-  assert.deepEqual(network.sockets.map(({ isClosed }) => isClosed), [false, true]);
+  assert.deepEqual(network.sockets.filter(({ isClosed }) => !isClosed), [socket]);
   const change = new Promise((done) => { client.on('clusterChanged', done); });
   network.hello.clusterId = 'c2';
   socket.drop();
