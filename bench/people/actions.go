@@ -186,6 +186,9 @@ func (p *person) poll(float64) error {
 }
 
 func (p *person) reconnect(float64) error {
-	p.locked(func() { p.session.abort() })
+	p.locked(func() {
+		p.session.isAbandoned.Store(true)
+		p.session.abort()
+	})
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -30,6 +31,7 @@ type session struct {
 	*socket
 	listed       chan int // the number of channels, once the list is complete
 	listCount    int      // negative after that
+	isAbandoned  atomic.Bool
 	subscribing  sync.Mutex
 	subscription string
 	visit        *visit // of that subscription; under the person's lock
@@ -103,6 +105,9 @@ func (p *person) resume(s *session) error {
 	})
 	go func() {
 		<-s.closed
+		if !s.isAbandoned.Load() {
+			p.company.noteRetry("a connection was lost")
+		}
 		p.locked(func() { p.online = make(chan struct{}) })
 		lost := p.node
 		p.company.spawn("offline", now(), func() error {
