@@ -39,7 +39,7 @@ describe('TLS for clients', needs(runs('openssl', 'version'), 'no openssl'), () 
     cluster = await Cluster.start({
       size: 1,
       credentials: grpc.credentials.createSsl(authority.pem),
-      extra: `tls: {cert_file: ${server.cert}, key_file: ${server.key}, client_ca_file: ${authority.cert}}\nhttp: {probe_bind_addr: "${probes}"}`,
+      extra: `tls: {cert_file: ${server.cert}, key_file: ${server.key}, client_ca_file: ${authority.cert}}\nhttp: {probe_bind_addr: "${probes}", threads: 1}`,
     });
     [node] = cluster.nodes;
     await cluster.client(node).createChannel({ channelId: 'general' });
