@@ -357,7 +357,7 @@ class Nats(Cluster):
         return None
 
 
-def stream_info(port, tls, password, stream="bench"):
+def stream_info(port, tls=None, password="", stream="bench"):
     """What JetStream says of the stream, asked for in NATS's own protocol; empty without a response."""
     try:
         with socket.create_connection((HOST, port), timeout=1) as plain, \
