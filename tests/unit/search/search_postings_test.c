@@ -209,18 +209,12 @@ static void test_forms_are_found_beside_symbols_and_accents(void **state)
     s.matches_forms = true;
     apply(&s.chat, send_command("a", "", "“walking” ❤️ — it’s fine"));
     apply(&s.chat, send_command("a", "", "cafe\u0301s, walked 東京"));
+    apply(&s.chat, send_command("a", "", "resume\u0301s"));
+    assert_int_equal(count_hits(&s, "resumé"), 1);
+    assert_int_equal(count_hits(&s, "resuming"), 0);
     assert_int_equal(count_hits(&s, "walks"), 2);
     assert_int_equal(count_hits(&s, "café"), 1);
     searching_close(&s);
-}
-
-/* Stemmers need the accents, so such a text is folded a second time. */
-static void test_an_accent_counts_also_as_a_separate_mark(void **state)
-{
-    struct buf folded = {0};
-    assert_true(words_fold(bytes_of_text("“cafes”"), &folded));
-    assert_false(words_fold(bytes_of_text("cafe\u0301s"), &folded));
-    buf_finish(&folded);
 }
 
 /* A character beyond ASCII makes the same text take the general path. */
@@ -257,7 +251,6 @@ int main(void)
         cmocka_unit_test(test_a_malformed_chunk_is_an_error),
         cmocka_unit_test(test_a_missing_segment_is_damage),
         cmocka_unit_test(test_forms_are_found_beside_symbols_and_accents),
-        cmocka_unit_test(test_an_accent_counts_also_as_a_separate_mark),
         cmocka_unit_test(test_plain_text_folds_as_any_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
