@@ -73,6 +73,7 @@ test('a page from before an upgrade reloads to get the chosen language', async (
   await page.route('**/ja.json', (route) => route.fulfill({ status: 404 }), { times: 1 });
   await choose(page, '日本語');
   await speaks(page, 'ja');
+  assert.match(page.complaints.shift(), /404/);
 });
 
 test('a translation is text, a missing one is English, and a name cannot pass for a translated label', async () => {
