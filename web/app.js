@@ -70,7 +70,7 @@ import { actions } from './store/actions.js';
 import { forgetUnread, startUnread } from './unread/unread.js';
 import { scheduledChanged, startScheduled, withScheduler } from './scheduled/scheduled.js';
 import { startViews, withViews } from './views/views_start.js';
-import { commaList, t } from './languages/translate.js';
+import { commaList, sentences, t } from './languages/translate.js';
 
 export { memory, restore, store };
 
@@ -151,7 +151,7 @@ const outbox = new Outbox({
     const { kind, channelId } = entry;
     if (error.code === Status.PERMISSION_DENIED) client.refreshIdentity(); // a reloaded configuration is not announced
     if (kind) changeFailed(kind, error);
-    else if (channelId !== timeline.channelId) alertAbout(placeOfEntry(entry), entry.sendUnixMs ? t('Your message was not scheduled: {reason}.', { reason: explain(error) }) : t('Your message was not sent: {reason}.', { reason: explain(error) }));
+    else if (channelId !== timeline.channelId) alertAbout(placeOfEntry(entry), entry.sendUnixMs ? sentences(t('Your message was not scheduled.'), explain(error)) : sentences(t('Your message was not sent.'), explain(error)));
   },
 });
 const channels = new Channels({
@@ -350,7 +350,7 @@ function send(message) {
     people.sent();
     timeline.toEnd();
   } else if (attention.isOn && channels.get(message.channelId)?.isJoined === false && !channels.isPrivate(message.channelId) && !message.inThread) {
-    attention.attempt(t('You have not joined'), () => attention.join(message.channelId));
+    attention.attempt(t('You have not joined.'), () => attention.join(message.channelId));
   }
   return true;
 }
@@ -395,8 +395,8 @@ function change({ kind, text, targetSequence }) {
 
 // Reports it above the messages, because the user may be far from the outbox.
 function changeFailed(kind, error) {
-  const failure = { EDIT: t('The edit was not stored'), DELETE: t('The deletion was not stored'), REACTION: t('The reaction was not stored') }[kind];
-  setText(byId('change-error-text'), t('{failure}: {reason}.', { failure, reason: explain(error) }));
+  const failure = { EDIT: t('The edit was not stored.'), DELETE: t('The deletion was not stored.'), REACTION: t('The reaction was not stored.') }[kind];
+  setText(byId('change-error-text'), sentences(failure, explain(error)));
   byId('change-error').hidden = false;
 }
 

@@ -59,7 +59,7 @@ async function storeResult() {
     tabNotes.set('offer', JSON.stringify({ ticket, identity: result.identity, name: result.name }));
     return '';
   }
-  if (!result.token) return t(`|${result.error}`) || result.error || t('the node sent no result'); // not translated: scripts/languages/reasons.mjs
+  if (!result.token) return t(`|${result.error}`) || result.error || t('The node sent no result.'); // not translated: scripts/languages/reasons.mjs
   if (result.connected) {
     tabNotes.set('connected', result.connected); // the confirmed identity, which has ended the earlier session
   } else if (isOwn || await isWanted(result.userId)) {

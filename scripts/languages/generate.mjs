@@ -15,6 +15,10 @@ const tags = ['en', ...readdirSync(FOLDER).filter((name) => /(?<!^en)\.json$/.te
 
 /** @type {(tag: string) => Catalog} */
 function read(tag) {
+  if (!/^[a-z]{2,3}(-[A-Za-z0-9]{2,8})*$/.test(tag)) {
+    console.error(`generate: name ${FOLDER}/${tag}.json after a BCP 47 tag, such as pt-BR`);
+    return process.exit(1);
+  }
   try {
     return tag === 'en' ? {} : JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(readFileSync(`${FOLDER}/${tag}.json`)));
   } catch (error) {

@@ -16,7 +16,8 @@ import { openTabbedDialog, section } from '../lib/tabbed_dialog.js';
 import { TokenList, apiTokenSections } from './token_list.js';
 import { actions } from '../store/actions.js';
 import { queuedNote } from '../lib/connection.js';
-import { commaList, t, tParts } from '../languages/translate.js';
+import { commaList, sentences, t, tParts } from '../languages/translate.js';
+import { asSentence } from '../lib/errors.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /**
@@ -105,7 +106,7 @@ function loginSections(options, show) {
   };
   const isProvided = isExternal && user?.isEmailConfirmed && loadSession()?.offeredEmail === undefined;
   const shownAddress = email ? section(t('Email address'), t('{email}. Only you and admins see it.', { email })) : null;
-  const news = signOn?.problem ? [t('Single sign-on failed, and nothing has changed: {reason}', { reason: signOn.problem })]
+  const news = signOn?.problem ? [sentences(t('Single sign-on failed, and nothing has changed.'), asSentence(signOn.problem))]
     : tParts('Single sign-on is connected. From now on, log in as {name}.', { name: make('bdi', {}, signOn?.connected ?? '') });
   return [
     signOn?.offer ? confirmSection(options.client, signOn.offer, userId) : null,

@@ -6,7 +6,7 @@ import { make } from '../lib/dom.js';
 import { CALL_OPTIONS, button, form, passwordField, usernameHint } from '../lib/forms.js';
 import { loadSession, saveSession, tabNotes } from './session.js';
 import { section } from '../lib/tabbed_dialog.js';
-import { commaList, t, tParts } from '../languages/translate.js';
+import { commaList, sentences, t, tParts } from '../languages/translate.js';
 
 const TICKET_MS = 10 * 60000;
 const TITLE = t('Single sign-on');
@@ -95,7 +95,7 @@ export function connectSection({ client, userId, roles }) {
     : t('Log in with your company’s login from now on, and keep this account with all its messages.');
   const effect = hasFactor ? t('Your password, second factor and API tokens stop working, and you are logged out on other devices.')
     : t('Your password and API tokens stop working, and you are logged out on other devices.');
-  return section(TITLE, `${purpose} ${effect}`,
+  return section(TITLE, sentences(purpose, effect),
     make('p', { class: 'part-news', id: 'connect-warning' }, rolesWarning(provider, commaList(roles))),
     form({ id: 'connect-form', submit: t('Connect single sign-on'), action, look: '' },
       usernameHint(userId), password.element, code.element));

@@ -5,7 +5,7 @@ import { make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe, field, input } from '../lib/forms.js';
 import { askAndDo } from '../lib/question.js';
 import { whenConnected } from '../lib/connection.js';
-import { t, tParts, tn } from '../languages/translate.js';
+import { sentences, t, tParts, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Hook} Hook */
@@ -66,7 +66,7 @@ export class HookList {
       const { hooks } = await whenConnected(this.#status, () => this.#client.call('ListHooks', { ...this.#owner, limit: HOOKS_MAX }, CALL_OPTIONS));
       if (round === this.#round) this.#show(hooks, channel && channel.channelId === channelId ? Number(channel.lastSequence) : undefined);
     } catch (error) {
-      if (round === this.#round) setText(this.#status, `${t('The list could not be loaded.')} ${describe(error)}`);
+      if (round === this.#round) setText(this.#status, sentences(t('The list could not be loaded.'), describe(error)));
     }
     if (round === this.#round) this.#timer = window.setTimeout(() => { if (this.element.isConnected) this.load(); }, REFRESH_MS);
   }
@@ -140,7 +140,7 @@ export class HookList {
     try {
       await this.#client.call('DeleteHook', { hookId }, CALL_OPTIONS);
     } catch (/** @type {any} */ error) {
-      setText(this.#problem, `${t('It was not removed.')} ${describe(error)}`);
+      setText(this.#problem, sentences(t('It was not removed.'), describe(error)));
       this.#problem.hidden = error.reason === 'HOOK_NOT_FOUND';
     }
     await this.load();

@@ -11,7 +11,8 @@ import { eraseCopy } from '../offline/vault.js';
 import { Renewal } from '../renewal/renewal.js';
 import { loadSession, saveSession, tabNotes, watchSession } from './session.js';
 import { session as known, tab } from '../store/state.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
+import { asSentence } from '../lib/errors.js';
 
 const withIdentityDialog = onDemand(() => import('./identity_dialog.js'));
 
@@ -41,9 +42,9 @@ async function fetchToken(url, slackMs) {
   const response = await fetch(url, {
     credentials: 'include', cache: 'no-store', headers: { accept: 'application/json' }, signal: AbortSignal.timeout(FETCH_MS + slackMs),
   });
-  if (!response.ok) throw new Error(t('{url} answered {status}', { url, status: response.status }));
+  if (!response.ok) throw new Error(t('{url} answered {status}.', { url, status: response.status }));
   const { token } = await response.json();
-  if (typeof token !== 'string' || token === '') throw new Error(t('{url} answered without a token', { url }));
+  if (typeof token !== 'string' || token === '') throw new Error(t('{url} answered without a token.', { url }));
   return token;
 }
 
@@ -116,7 +117,7 @@ export class Login {
         keep(fresh);
         return fresh;
       } catch (error) {
-        problem = t('The automatic login did not work: {reason}', { reason: error.message });
+        problem = sentences(t('The automatic login did not work.'), asSentence(error.message));
       }
     }
     if (reason === 'TOKEN_EXPIRING') return ''; // nobody is interrupted before it is over

@@ -10,7 +10,8 @@ import { isSharedComputer, setSharedComputer } from '../offline/lease.js';
 import { organization } from '../organization/organization.js';
 import { loadSession, tabNotes } from './session.js';
 import { imported } from '../lib/download.js';
-import { t, tParts } from '../languages/translate.js';
+import { sentences, t, tParts } from '../languages/translate.js';
+import { asSentence } from '../lib/errors.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('./invite_link.js').Invite} Invite */
@@ -76,7 +77,7 @@ export class LoginScreen {
   /** @param {string} text replaces the text of wait(); a form stays as it is */
   explainWait(text) {
     if (!this.#element.isConnected || this.#element.querySelector('form')) return;
-    setText(this.#element.querySelector('#login-why'), tabNotes.get('ended') === 'NOT_REVOKED' ? `${t('You are logged out in this browser.')} ${text}` : text);
+    setText(this.#element.querySelector('#login-why'), tabNotes.get('ended') === 'NOT_REVOKED' ? sentences(t('You are logged out in this browser.'), text) : text);
   }
 
   /**
@@ -156,7 +157,7 @@ export class LoginScreen {
     const signOn = this.#signOn(client);
     this.#show(make('span', {}, ...tParts('Log in to {organization}', { organization: organization.nameElement() })),
       lead(SESSION_ENDS[tabNotes.take('ended')] ?? window.location.host),
-      alert(signOnError && t('Single sign-on failed: {reason}', { reason: signOnError })),
+      alert(signOnError && sentences(t('Single sign-on failed.'), asSentence(signOnError))),
       signOn && sharedChoice(client), signOn, signOn && make('p', { class: 'part-note', id: 'login-hint' }, PASSWORD_FIRST), signOn && make('p', { class: 'login-or' }, t('or')),
       form({ id: 'login-form', submit: t('Log in'), action, look: signOn ? '' : 'primary' },
         field(t('Username'), username, t('or your email address')), password.element, code.element, signOn ? null : sharedChoice(client)),
@@ -224,12 +225,12 @@ export class LoginScreen {
     });
     const action = async () => {
       // A node closes the connection at a frame this long, which would look like an outage.
-      if (new Blob([token.value]).size > TOKEN_BYTES_MAX) throw new Error(t('this is too long to be a token'));
-      if (token.value.trim() === '') throw new Error(t('paste a token first'));
+      if (new Blob([token.value]).size > TOKEN_BYTES_MAX) throw new Error(t('This is too long to be a token.'));
+      if (token.value.trim() === '') throw new Error(t('Paste a token first.'));
       this.close({ token: token.value.trim() });
     };
     this.#show(t('Log in'),
-      lead(`${TOKEN_REASONS[reason] ?? t('This chat needs a login.')} ${t('Paste the token that you were given.')}`),
+      lead(sentences(TOKEN_REASONS[reason] ?? t('This chat needs a login.'), t('Paste the token that you were given.'))),
       alert(tokenProblem),
       form({ id: 'login-token-form', submit: t('Log in'), action }, field(t('Token'), token)),
       client.hello?.hasAccounts
@@ -250,7 +251,7 @@ export class LoginScreen {
     const purpose = userId ? t('Then you can start chatting. If you had a password before, this replaces it and logs you out on other devices.') : t('You are invited. Create your account to start chatting.');
     const isSwitch = currentUserId !== '' && currentUserId !== userId;
     this.#show(userId ? t('Choose your password') : make('span', {}, ...tParts('Join {organization}', { organization: organization.nameElement() })),
-      lead(isSwitch ? `${purpose} ${t('Continuing logs {username} out of this browser.', { username: currentUserId })}` : purpose),
+      lead(isSwitch ? sentences(purpose, t('Continuing logs {username} out of this browser.', { username: currentUserId })) : purpose),
       module?.inviteForm(client, invite, (result) => this.#loggedIn(result), sharedChoice(client)) ?? alert(NOT_LOADED),
       make('footer', {}, button(currentUserId ? t('Stay logged in as {username}', { username: currentUserId }) : t('I already have a login'), dismiss, 'text-button')));
   }

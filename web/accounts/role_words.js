@@ -1,5 +1,5 @@
 // Says what a role may do, from its permissions in auth.roles.
-import { commaList, t } from '../languages/translate.js';
+import { commaList, sentences, t } from '../languages/translate.js';
 
 /** @typedef {{channels?: Record<string, string[]>, kv?: Record<string, string[]>, cluster?: string[], conversations?: string[]}} Grants */
 
@@ -58,10 +58,10 @@ export function roleText({ channels = {}, kv = {}, cluster = [], conversations =
     return t('Has full control: can invite and remove people, and give anybody any role. Give it only to those whom you trust with everything.');
   }
   const ofKv = wordsFor(OF_KV, Object.values(kv).flat());
-  return [
+  return sentences(
     ...channelTexts(channels),
     ...wordsFor(OF_CONVERSATIONS, conversations),
     ...wordsFor(OF_CLUSTER, cluster),
     ...ofKv.length > 1 ? [t('Can read and change data that programs store here.')] : ofKv,
-  ].join(' ') || t('Allows nothing by itself.');
+  ) || t('Allows nothing by itself.');
 }

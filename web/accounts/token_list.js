@@ -5,7 +5,7 @@ import { CALL_OPTIONS, button, describe, field, form, input, secret, select } fr
 import { section } from '../lib/tabbed_dialog.js';
 import { DAY_MS, timeText } from '../lib/times.js';
 import { whenConnected } from '../lib/connection.js';
-import { t, tn } from '../languages/translate.js';
+import { sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Token} Token */
@@ -55,7 +55,7 @@ export class TokenList {
       this.#list.replaceChildren(...shown.map((token) => this.#row(token)));
       setText(this.#status, shown.length === 0 ? KINDS[this.#kind].none : '');
     } catch (error) {
-      setText(this.#status, `${t('The list could not be loaded.')} ${describe(error)}`);
+      setText(this.#status, sentences(t('The list could not be loaded.'), describe(error)));
     }
   }
 
@@ -84,7 +84,7 @@ export class TokenList {
       await this.#client.call('RevokeToken', { tokenId }, CALL_OPTIONS);
     } catch (/** @type {any} */ error) {
       if (error.reason !== 'TOKEN_NOT_FOUND') {
-        setText(this.#status, `${t('It was not revoked.')} ${describe(error)}`);
+        setText(this.#status, sentences(t('It was not revoked.'), describe(error)));
         return;
       }
     }

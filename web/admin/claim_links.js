@@ -7,7 +7,7 @@ import { linkTable } from './link_table.js';
 import { peoplePage } from '../people/people_search.js';
 import { DAY_MS } from '../lib/times.js';
 import { held } from '../lib/held_calls.js';
-import { t, tn } from '../languages/translate.js';
+import { sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').User & {link: string}} Row */
@@ -76,7 +76,7 @@ export function openClaimLinks(client, text) {
     setText(progress, '');
     if (rows.length === 0) throw new Error(problem || t('Nobody in this list is waiting for a link.'));
     asking.replaceWith(tableToCopy(rows),
-      problem ? make('p', { class: 'part-news', role: 'alert' }, `${t('These are not all: the next run should begin after {username}.', { username: rows.at(-1)?.userId })} ${problem}`) : '');
+      problem ? make('p', { class: 'part-news', role: 'alert' }, sentences(t('These are not all: the next run should begin after {username}.', { username: rows.at(-1)?.userId }), problem)) : '');
     /** @type {HTMLElement | null} */ (dialog.querySelector('.secret button'))?.focus();
   };
   const asking = form({ id: 'claim-form', submit: t('Create links'), action },

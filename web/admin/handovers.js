@@ -10,7 +10,7 @@ import { section } from '../lib/tabbed_dialog.js';
 import { timeText } from '../lib/times.js';
 import { whenConnected } from '../lib/connection.js';
 import { held } from '../lib/held_calls.js';
-import { t, tn } from '../languages/translate.js';
+import { sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Methods['ListHandovers'][1]} Listing */
@@ -69,7 +69,7 @@ export class Handovers {
       this.#tokens.list.replaceChildren(...botTokens.map((token) => this.#tokenRow(token)));
       setText(this.#tokens.status, botTokens.length === 0 ? t('No tokens.') : hasMore ? MORE : '');
     } catch (error) {
-      for (const { status } of [this.#channels, this.#tokens]) setText(status, `${t('The list could not be loaded.')} ${describe(error)}`);
+      for (const { status } of [this.#channels, this.#tokens]) setText(status, sentences(t('The list could not be loaded.'), describe(error)));
     }
   }
 

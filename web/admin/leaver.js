@@ -10,7 +10,7 @@ import { askAndDo } from '../lib/question.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { TokenList } from '../accounts/token_list.js';
 import { held } from '../lib/held_calls.js';
-import { commaList, t, tn } from '../languages/translate.js';
+import { commaList, sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('./admin_account.js').Admin} Admin */
 /** @typedef {import('../raftogram.js').User} User */
@@ -54,17 +54,17 @@ async function leftoversOf(client, userId) {
       client.call('ListHooks', { creatorId: userId, limit: HOOKS_MAX }, CALL_OPTIONS), client.call('ListHandovers', { userId }, CALL_OPTIONS)]));
     const bots = [...new Set(botTokens.map(({ botId }) => `@${botId}`))];
     const named = { bots: commaList(bots.slice(0, BOTS_NAMED_MAX)) };
-    return [
+    return sentences(
       hooks.length === 0 ? t('They have no webhooks.') : hooks.length < HOOKS_MAX
         ? tn('It destroys {count} webhook that nobody has adopted.', 'It destroys {count} webhooks that nobody has adopted.', hooks.length)
         : tn('It destroys at least {count} webhook that nobody has adopted.', 'It destroys at least {count} webhooks that nobody has adopted.', hooks.length),
       bots.length === 0 ? '' : hasMore || bots.length > BOTS_NAMED_MAX
         ? tn('{count} token that they may have a copy of will keep working, for {bots} and others.', '{count} tokens that they may have a copy of will keep working, for {bots} and others.', botTokens.length, named)
         : tn('{count} token that they may have a copy of will keep working, for {bots}.', '{count} tokens that they may have a copy of will keep working, for {bots}.', botTokens.length, named),
-    ].join(' ').trim();
+    );
   } catch (/** @type {any} */ error) {
     if (error.reason === 'CANCELLED') return null;
-    return `${t('It destroys the webhooks that nobody has adopted, and their bots’ tokens keep working. These could not be listed.')} ${describe(error)}`;
+    return sentences(t('It destroys the webhooks that nobody has adopted, and their bots’ tokens keep working. These could not be listed.'), describe(error));
   }
 }
 
@@ -90,7 +90,7 @@ async function erase({ client }, { userId, isErased }, redraw) {
     ? { title: t('Delete the messages of {username}?', { username: `@${userId}` }), text: t('This cannot be undone. It deletes all their texts, reactions and files.'), submit: t('Delete messages') }
     : {
       title: t('Erase {username}?', { username: `@${userId}` }),
-      text: `${t('This cannot be undone. It removes their name, address, picture, logins and memberships, and the private channels with no other member. The username stays in old messages, and is never given out again.')} ${leftovers}`,
+      text: sentences(t('This cannot be undone. It removes their name, address, picture, logins and memberships, and the private channels with no other member. The username stays in old messages, and is never given out again.'), leftovers),
       submit: t('Erase'),
     };
   await askAndDo({ id: 'erase', ...question, look: 'danger', action },

@@ -1,6 +1,6 @@
 // The admin's area: the list of apps, "Add an app", and the commands on a bot's page.
 import { USERNAME_RULE, newUsernameInput, roleChoice } from '../accounts/account_fields.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 import { backHead } from '../lib/back_head.js';
 import { commandEditor } from './command_editor.js';
 import { confirmed } from '../lib/confirm.js';
@@ -144,7 +144,7 @@ function showNewApp({ client, allRoles }, show, onBack) {
     account.disabled = true;
     const botId = bot.userId;
     /** @type {(what: string) => (error: unknown) => never} */
-    const unfinished = (what) => (error) => { throw new Error(`${what} ${describe(error)} ${t('Choose “Add app” again to finish.')}`); };
+    const unfinished = (what) => (error) => { throw new Error(sentences(what, describe(error), t('Choose “Add app” again to finish.'))); };
     await client.call('SetCommands', { botId, commands: listed }, CALL_OPTIONS).catch(unfinished(t('The bot exists, but its commands are not saved.')));
     if (features) await client.call('SetAppFeatures', { botId, features }, CALL_OPTIONS).catch(unfinished(t('The bot exists, but its features are not saved.')));
     const variables = await newVariables(client, botId).catch(unfinished(t('The bot exists, but it has no token yet.')));
@@ -180,7 +180,7 @@ export function appsSection(admin, show, { onBack, onChoose }) {
       list.append(make('li', {}, choice));
     }
     setText(status, botIds.length === 0 ? t('There is no app yet.') : '');
-  }, (error) => setText(status, `${t('The list could not be loaded.')} ${describe(error)}`));
+  }, (error) => setText(status, sentences(t('The list could not be loaded.'), describe(error))));
   const add = button(t('Add an app'), () => showNewApp(admin, show, onBack), 'button primary');
   add.id = 'add-app-button';
   return make('div', { class: 'part' }, make('div', { class: 'list-head' }, section(t('Apps'), t('An app is a bot with commands and buttons, such as one that was written for Slack.')), add), list, status);
@@ -201,7 +201,7 @@ export function appSections(client, botId) {
   };
   whenConnected(content.firstChild, () => client.call('ListCommands', {}, CALL_OPTIONS)).then(
     ({ commands }) => showCommands(commands.filter((command) => command.botId === botId)),
-    (error) => setText(content.firstChild, `${t('The commands could not be loaded.')} ${describe(error)}`));
+    (error) => setText(content.firstChild, sentences(t('The commands could not be loaded.'), describe(error))));
   const manifestInput = manifestField(t('in JSON or YAML'));
   const applyManifest = async () => {
     const manifest = await manifestInput.read();

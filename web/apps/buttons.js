@@ -1,5 +1,5 @@
 // Draws the buttons of a bot's message, with the state of the user's presses.
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 import { withVisibleControls } from '../lib/bidi.js';
 import { confirmed } from '../lib/confirm.js';
 import { make, setText } from '../lib/dom.js';
@@ -24,7 +24,7 @@ export const isPending = (interaction) => interaction?.state === 'sending' || in
  * @param {Pick<Interaction, 'state' | 'botId' | 'error'>} interaction
  */
 export function progressOf({ state, botId, error }) {
-  if (state === 'failed') return t('That did not work: {reason}.', { reason: explain(error) });
+  if (state === 'failed') return sentences(t('That did not work.'), explain(error));
   if (state === 'sending' && !tab.isConnected) return WAITING;
   if (state === 'silent') return t('{app} has not responded yet. It may not be running.', { app: nameText(botId) });
   return state === 'answered' ? '' : t('Waiting for {app}…', { app: nameText(botId) });

@@ -1,6 +1,6 @@
 // The field for a Slack app's manifest. The node reads it, with the reader that raftogramctl has.
 import { loadSession } from '../accounts/session.js';
-import { commaList, t } from '../languages/translate.js';
+import { commaList, isolate, sentences, t } from '../languages/translate.js';
 import { make } from '../lib/dom.js';
 import { CALL_OPTIONS, button, field } from '../lib/forms.js';
 
@@ -33,7 +33,7 @@ async function validate(manifest) {
   if (result.ok) return result.app;
   const detail = result.response_metadata?.messages?.[0].replace('[ERROR] ', '');
   throw new Error(PROBLEMS[result.error]
-    ?? (detail ? t('This manifest cannot be read: {reason}.', { reason: detail }) : t('Reading a manifest needs a connection. Try again in a moment.')));
+    ?? (detail ? sentences(t('This manifest cannot be read.'), isolate(detail)) : t('Reading a manifest needs a connection. Try again in a moment.')));
 }
 
 /** @param {File} file */
@@ -54,9 +54,9 @@ export const manifestNotes = (manifest) => (manifest?.notes.length
   : null);
 
 /** @param {Manifest} manifest */
-const summaryOf = ({ features }) => make('p', { class: 'part-note' }, [t('The manifest was read.'),
+const summaryOf = ({ features }) => make('p', { class: 'part-note' }, sentences(t('The manifest was read.'),
   features?.hasHome && t('The app has a Home.'), features?.isAssistant && t('It is an assistant.'),
-  features?.shortcuts.length && t('Its shortcuts: {names}.', { names: commaList(features.shortcuts.map(({ name }) => name)) })].filter(Boolean).join(' '));
+  features?.shortcuts.length && t('Its shortcuts: {names}.', { names: commaList(features.shortcuts.map(({ name }) => name)) })));
 
 /**
  * @param {string} note

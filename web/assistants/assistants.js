@@ -1,6 +1,6 @@
 // The direct conversation with an assistant, where each message begins a thread, and a bot's status in any thread.
 import { lineOf } from '../blocks/inline.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 import { icon, make, part, perFrame, setText } from '../lib/dom.js';
 import { explain } from '../lib/format.js';
 import { memory } from '../lib/memory.js';
@@ -150,7 +150,7 @@ export class Assistants {
       const { rootSequence } = await client.call('StartAssistantThread', { channelId, contextChannelId: this.#contextId, clientMessageId: `${Date.now()}-${Math.random()}` }, { retry: true });
       if (channelId === this.#channelId) window.location.hash = threadHash(channelId, Number(rootSequence));
     } catch (/** @type {any} */ error) {
-      composer.tell(place, t('The new chat was not started: {reason}.', { reason: explain(error) }));
+      composer.tell(place, sentences(t('The new chat was not started.'), explain(error)));
     }
     this.#newChat.ariaDisabled = null;
   }

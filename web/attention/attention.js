@@ -2,7 +2,7 @@
 // This file has their state and their buttons; panels and dialogs load on demand. Without an account, or until all
 // nodes are upgraded, `isOn` is false: the sidebar then lists every channel, and settings stay in the browser.
 import { isPassing } from '../raftogram.js';
-import { t, tn } from '../languages/translate.js';
+import { sentences, t, tn } from '../languages/translate.js';
 import { part, setText } from '../lib/dom.js';
 import { explain } from '../lib/format.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
@@ -153,7 +153,7 @@ export class Attention {
 
   /**
    * Reports a failure above the messages.
-   * @param {string} failure begins that sentence
+   * @param {string} failure a sentence that says what has failed
    * @param {() => Promise<unknown>} action
    */
   async attempt(failure, action) {
@@ -161,7 +161,7 @@ export class Attention {
     try {
       await action();
     } catch (/** @type {any} */ error) {
-      setText(part('change-error-text'), t('{failure}: {reason}.', { failure, reason: explain(error) }));
+      setText(part('change-error-text'), sentences(failure, explain(error)));
       part('change-error').hidden = false;
     }
   }
@@ -218,7 +218,7 @@ export class Attention {
   #joinOpen() {
     const channelId = this.#channel?.channelId ?? '';
     if (document.activeElement === part('join-button')) part('composer-text').focus(); // the button goes
-    this.attempt(t('You have not joined'), () => this.join(channelId));
+    this.attempt(t('You have not joined.'), () => this.join(channelId));
   }
 
   /**
@@ -226,7 +226,7 @@ export class Attention {
    * @param {string} [level] all, mentions or none
    */
   setLevel(channelId, level) {
-    if (memory.accountLevels) this.attempt(t('The setting was not stored'), () => actions.submit('level', channelId, { channelId, level: level ?? 'mentions' }));
+    if (memory.accountLevels) this.attempt(t('The setting was not stored.'), () => actions.submit('level', channelId, { channelId, level: level ?? 'mentions' }));
     else memory.setNoticeLevelIn(channelId, level);
   }
 
@@ -236,7 +236,7 @@ export class Attention {
   }
 
   /** @param {string} theme */
-  keepTheme(theme) { if (this.isOn) this.attempt(t('The theme was not stored'), () => actions.submit('theme', '', { theme })); }
+  keepTheme(theme) { if (this.isOn) this.attempt(t('The theme was not stored.'), () => actions.submit('theme', '', { theme })); }
 
   /** @param {number} sequence */
   #savedKey(sequence) { return `${SAVED}${sequence}/${this.parts.timeline.channelId}`; }
@@ -270,10 +270,10 @@ export class Attention {
    */
   toggle(flag, sequence) {
     const key = this.#savedKey(sequence);
-    return this.attempt(t('That was not stored'), async () => {
+    return this.attempt(t('That was not stored.'), async () => {
       if (flag === 'pin') return this.setPinned(sequence, !this.#isPinned(sequence));
       const isSaved = this.savedTimes.has(key);
-      if (!isSaved && this.savedTimes.size >= SAVED_MAX) throw new Error(tn('you can save {count} message. Remove one first', 'you can save {count} messages. Remove one first', SAVED_MAX));
+      if (!isSaved && this.savedTimes.size >= SAVED_MAX) throw new Error(tn('You can save {count} message. Remove one first.', 'You can save {count} messages. Remove one first.', SAVED_MAX));
       return actions.submit('save', key, { value: isSaved ? '' : String(Date.now()) });
     });
   }

@@ -195,7 +195,7 @@ export class MentionWarnings {
    */
   #add(userIds, channel) {
     this.#field.focus(); // the button goes
-    this.#attention.attempt(userIds.length === 1 ? t('{name} was not added', { name: nameText(userIds[0]) }) : t('Nobody was added'), async () => {
+    this.#attention.attempt(userIds.length === 1 ? t('{name} was not added.', { name: nameText(userIds[0]) }) : t('Nobody was added.'), async () => {
       if (await addMembers(this.#attention.parts.client, channel, userIds)) await this.refresh();
     });
   }

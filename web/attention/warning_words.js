@@ -1,5 +1,5 @@
 // The sentence for each cause that unreached.js finds.
-import { language, t, tn } from '../languages/translate.js';
+import { language, sentences, t, tn } from '../languages/translate.js';
 import { nameText } from '../people/names.js';
 import { refusalOf } from '../policy/rules.js';
 
@@ -25,7 +25,7 @@ export const SENTENCES = /** @satisfies {Record<string, (facts: Facts) => string
     : t('{group} will not reach {names}, who cannot read this.', { group: typed, names })),
   emptyGroup: ({ typed }) => t('{mention} will notify nobody. The group has no members.', { mention: typed }),
   groupLimit: ({ typed }) => t('{mention} will notify nobody. Together, the groups of this message are too large.', { mention: typed }),
-  restricted: ({ typed, channel }) => `${t('{mention} notifies nobody here.', { mention: typed })} ${refusalOf(channel, 'mentioningEveryone')}`,
+  restricted: ({ typed, channel }) => sentences(t('{mention} notifies nobody here.', { mention: typed }), refusalOf(channel, 'mentioningEveryone')),
   limit: ({ typed }) => t('{mention} will notify nobody. A message can have 64 mentions.', { mention: typed }),
   quoted: ({ typed }) => t('{mention} will notify nobody from within code, a quotation or a link.', { mention: typed }),
   edit: ({ typed }) => t('An edit may not notify {mention}. To be sure, send a new message.', { mention: typed }),

@@ -1,7 +1,7 @@
 // What the state of the scheduled backups means for the team.
 import { backupSign } from './backup_sign.js';
 import { duration } from '../lib/format.js';
-import { commaList, t, tn } from '../languages/translate.js';
+import { commaList, isolate, sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {NonNullable<import('../raftogram.js').Methods['Status'][1]['backups']>} BackupsStatus */
 /**
@@ -30,7 +30,7 @@ function destinationOf({ destination, isEncrypted }) {
   const [, bucket, prefix] = /^s3:\/\/([^/]+)\/?(.*)$/.exec(destination) ?? [];
   const place = !bucket ? t('Backups are kept in this server’s folder “{folder}”.', { folder: destination.replace(/^\.\//, '') })
     : prefix ? t('Backups are kept in the storage bucket “{bucket}”, under “{prefix}”.', { bucket, prefix }) : t('Backups are kept in the storage bucket “{bucket}”.', { bucket });
-  return `${place} ${isEncrypted ? t('They are encrypted, and cannot be restored without their key.') : t('They are not encrypted.|backups')}`;
+  return sentences(place, isEncrypted ? t('They are encrypted, and cannot be restored without their key.') : t('They are not encrypted.|backups'));
 }
 
 /**
@@ -41,7 +41,7 @@ function verificationOf({ verifyEveryMs, lastVerifiedUnixMs }, now) {
   if (verifyEveryMs === undefined) return '';
   const [everyMs, lastMs] = [Number(verifyEveryMs), Number(lastVerifiedUnixMs)];
   const last = lastMs > 0 ? t('The last complete verification was {duration} ago.', { duration: span(now - lastMs) }) : t('There has been no complete verification yet.');
-  return `${last} ${everyMs > 0 ? t('All backups are checked for damage every {duration}.', { duration: span(everyMs) }) : t('Checks for damage are turned off.')}`;
+  return sentences(last, everyMs > 0 ? t('All backups are checked for damage every {duration}.', { duration: span(everyMs) }) : t('Checks for damage are turned off.'));
 }
 
 /**
@@ -68,13 +68,13 @@ export function backupHealthOf(backups, now) {
   const hosts = commaList([...new Set(histories.map(({ host }) => host || t('an unknown server')))].sort());
   const problems = [
     { holds: damagedCount > 0,
-      text: `${tn('{count} backup is damaged, and cannot be restored in full.', '{count} backups are damaged, and cannot be restored in full.', damagedCount, { count: damagedCount })} ${ASK}` },
-    { holds: Boolean(error), text: t('Backups are failing. Tell whoever runs your servers: {reason}', { reason: error }) },
+      text: sentences(tn('{count} backup is damaged, and cannot be restored in full.', '{count} backups are damaged, and cannot be restored in full.', damagedCount, { count: damagedCount }), ASK) },
+    { holds: Boolean(error), text: sentences(t('Backups are failing. Tell whoever runs your servers.'), isolate(error)) },
     { holds: histories.length > 1,
-      text: `${tn('{count} copy of this chat has stored backups here (from {hosts}), so a restore could bring back the wrong one.', '{count} copies of this chat have stored backups here (from {hosts}), so a restore could bring back the wrong one.', histories.length, { hosts })} ${ASK}` },
+      text: sentences(tn('{count} copy of this chat has stored backups here (from {hosts}), so a restore could bring back the wrong one.', '{count} copies of this chat have stored backups here (from {hosts}), so a restore could bring back the wrong one.', histories.length, { hosts }), ASK) },
     { holds: isOnDataDisk, text: t('The backups are on the same disk as the chat, and would be lost with it.') },
-    { holds: isUnowned, text: `${t('Old backups are not removed, because this server was moved or copied.')} ${ASK}` },
+    { holds: isUnowned, text: sentences(t('Old backups are not removed, because this server was moved or copied.'), ASK) },
   ].filter(({ holds }) => holds);
-  return { sign: backupSign(backups), isFailing: Boolean(error), text: error ? last : `${last} ${next}`,
+  return { sign: backupSign(backups), isFailing: Boolean(error), text: error ? last : sentences(last, next),
     verification: verificationOf(backups, now), destination: destinationOf(backups), warnings: problems.map(({ text }) => text) };
 }

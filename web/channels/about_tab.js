@@ -13,7 +13,7 @@ import { nameElement } from '../people/names.js';
 import { openPolicy } from '../policy/policy_dialog.js';
 import { policyText, refusalOf } from '../policy/rules.js';
 import { watch } from '../store/effects.js';
-import { t, tParts } from '../languages/translate.js';
+import { sentences, t, tParts } from '../languages/translate.js';
 
 /** @typedef {import('./details.js').Details} Details */
 /** @typedef {import('./details.js').Channel} Channel */
@@ -23,14 +23,14 @@ const TOPIC_BYTES_MAX = 1024;
 /** @param {Channel} channel */
 function factsOf(channel) {
   const { isPrivate, isDirect, isDefault, isArchived, hasGuests } = channel;
-  return [
+  return sentences(
     isDirect ? t('A direct message, for the people in it.') : isPrivate ? t('A private channel, for its members. Admins can see its name.')
       : t('A public channel. People can find and read it without being added.'),
     isDefault && t('New people join it automatically.'),
     isArchived && t('It is archived, so nobody can write in it.'),
     hasGuests && t('It has guests.'),
     policyText(channel),
-  ].filter(Boolean).join(' ');
+  );
 }
 
 /** @type {(details: Details, channel: Channel) => Required<import('./details_panel.js').View>} */
@@ -157,7 +157,7 @@ function choicesPart(details, opened) {
     const choice = button('', () => {
       problem.hidden = true;
       run(details, channel).catch((error) => {
-        setText(problem, `${t('That did not work.')} ${describe(error)}`);
+        setText(problem, sentences(t('That did not work.'), describe(error)));
         problem.hidden = false;
         problem.scrollIntoView({ block: 'nearest' });
       });

@@ -76,7 +76,7 @@ export function group(channels, { starred, sections }) {
  */
 function fitted(channelIds, toText, isListed) {
   const text = [toText(channelIds), toText(channelIds.filter(isListed))].find((each) => encoder.encode(each).length <= VALUE_BYTES_MAX);
-  if (text === undefined) throw new Error(t('this section is full. Take a conversation out of it first'));
+  if (text === undefined) throw new Error(t('This section is full. Take a conversation out of it first.'));
   return text;
 }
 
@@ -90,7 +90,7 @@ const stored = ({ id, name, channelIds }, isListed = () => true) =>
  */
 function existing(sections, id) {
   const section = sections.find((other) => other.id === id);
-  if (!section) throw new Error(t('this section was deleted on another device'));
+  if (!section) throw new Error(t('This section was deleted on another device.'));
   return section;
 }
 
@@ -126,7 +126,7 @@ export const move = (channelId, id, isListed) => (preferences) => {
 export const addSection = (section) => (preferences) => {
   const { sections } = arrangementOf(preferences);
   if (sections.some(({ id }) => id === section.id)) return [];
-  if (sections.length >= SECTIONS_MAX) throw new Error(tn('you can have {count} section. Delete one first', 'you can have {count} sections. Delete one first', SECTIONS_MAX));
+  if (sections.length >= SECTIONS_MAX) throw new Error(tn('You can have {count} section. Delete one first.', 'You can have {count} sections. Delete one first.', SECTIONS_MAX));
   const taken = new Set(sections.flatMap(({ channelIds }) => channelIds));
   return [stored({ ...section, channelIds: section.channelIds.filter((channelId) => !taken.has(channelId)) })];
 };

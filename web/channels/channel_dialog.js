@@ -7,7 +7,7 @@ import { ID_BYTES_MAX, explain, slug } from '../lib/format.js';
 import { button as makeButton } from '../lib/forms.js';
 import { isNameAgreed } from './namesakes.js';
 import { PeoplePicker } from '../people/people_picker.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 const CALL_OPTIONS = { retry: true, timeoutMs: 20000 };
 const PRIVATE_NAME_BYTES_MAX = 256;
@@ -111,7 +111,7 @@ export class ChannelDialog {
     const history = inputOf('channel-history').checked ? 'ALL' : 'SINCE_JOIN';
     button.disabled = true;
     this.#error.hidden = true;
-    let failure = t('It was not created');
+    let failure = t('The channel was not created.');
     try {
       const isAgreed = await isNameAgreed(this.#client, isPrivate ? { name } : { name, channelId }, t('Create anyway'), 'CreateChannel');
       if (isAgreed && isPrivate) {
@@ -120,16 +120,15 @@ export class ChannelDialog {
         this.#onCreated(channel, true);
       } else if (isAgreed) {
         const made = await this.#client.call('CreateChannel', { channelId, name }, CALL_OPTIONS);
-        failure = t('It was created, but new people do not join it');
+        failure = t('The channel was created, but new people do not join it.');
         if (isDefault) await this.#client.call('SetChannelDefault', { channelId: made.channelId, isDefault }, CALL_OPTIONS);
         this.#dialog.close();
         this.#onCreated({ channelId: made.channelId, name: made.name }, made.created);
       }
     } catch (/** @type {any} */ problem) {
-      setText(this.#error, t('{failure}: {reason}.', { failure, reason: explain(problem) }));
-      if (problem.reason === 'CHANNEL_IN_TRASH') {
-        this.#error.append(` ${t('Choose another id, or bring that one back with its messages.')} `, makeButton(t('Restore it'), () => this.#restore(channelId), 'text-button'));
-      }
+      const isInTrash = problem.reason === 'CHANNEL_IN_TRASH';
+      setText(this.#error, sentences(failure, explain(problem), isInTrash && t('Choose another id, or bring that one back with its messages.')));
+      if (isInTrash) this.#error.append(' ', makeButton(t('Restore it'), () => this.#restore(channelId), 'text-button'));
       this.#error.hidden = false;
     }
     button.disabled = false;
@@ -143,7 +142,7 @@ export class ChannelDialog {
     } catch (/** @type {any} */ problem) {
       const isRefused = problem.reason === 'CHANNEL_NOT_FOUND' || problem.code === Status.PERMISSION_DENIED;
       this.#id.focus(); // the button goes
-      setText(this.#error, isRefused ? t('You cannot restore that channel. Ask an admin, or choose another id.') : t('It was not restored: {reason}.', { reason: explain(problem) }));
+      setText(this.#error, isRefused ? t('You cannot restore that channel. Ask an admin, or choose another id.') : sentences(t('The channel was not restored.'), explain(problem)));
     }
   }
 }

@@ -3,7 +3,7 @@
 import { compareChannels } from './channels.js';
 import { explain, slug } from '../lib/format.js';
 import { whenConnected } from '../lib/connection.js';
-import { t, tn } from '../languages/translate.js';
+import { sentences, t, tn } from '../languages/translate.js';
 
 const PAUSE_MS = 200; // pause after the last key
 const FOUND_MAX = 100;
@@ -51,7 +51,7 @@ export class ChannelSearch {
       }
     } catch (error) {
       if (this.#text !== text) return;
-      note = t('The search failed: {reason}.', { reason: explain(error) });
+      note = sentences(t('The search failed.'), explain(error));
       setTimeout(() => this.#again(text), 2000);
     }
     this.found = [...found.values()].sort(compareChannels);

@@ -10,7 +10,7 @@ import { hookSettings } from './hook_settings.js';
 import { isNameAgreed } from './namesakes.js';
 import { whenConnected } from '../lib/connection.js';
 import { held } from '../lib/held_calls.js';
-import { commaList, t, tn } from '../languages/translate.js';
+import { commaList, sentences, t, tn } from '../languages/translate.js';
 
 const CALL_MS = 20000;
 
@@ -123,7 +123,7 @@ export class ChannelSettings {
   }
 
   #fail(error) {
-    setText(this.#problem, t('That did not work: {reason}.', { reason: explain(error) }));
+    setText(this.#problem, sentences(t('That did not work.'), explain(error)));
     this.#problem.hidden = false;
     this.#problem.scrollIntoView({ block: 'nearest' });
   }

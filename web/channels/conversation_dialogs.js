@@ -29,7 +29,7 @@ function openForm({ id, title, submit, action }, ...fields) {
 export function openNewDirect(chosen, open, goTo) {
   const picker = new PeoplePicker({ max: DIRECT_OTHERS_MAX, chosen });
   const action = async () => {
-    if (picker.userIds.length === 0) throw new Error(t('choose somebody first, or yourself for private notes'));
+    if (picker.userIds.length === 0) throw new Error(t('Choose somebody first, or yourself for private notes.'));
     const channelId = await open(picker.userIds);
     dialog.close();
     goTo(channelId);
@@ -47,7 +47,7 @@ export function openNewDirect(chosen, open, goTo) {
 export function openAddMembers(client, channel, memberIds) {
   const picker = new PeoplePicker({ max: ADDED_MAX, present: new Map(memberIds.map((userId) => [userId, t('Member')])) });
   const action = async () => {
-    if (picker.userIds.length === 0) throw new Error(t('choose somebody first'));
+    if (picker.userIds.length === 0) throw new Error(t('Choose somebody first.'));
     if (await addMembers(client, channel, picker.userIds)) dialog.close();
   };
   const dialog = openForm({ id: 'add-members', title: t('Add people'), submit: t('Add'), action }, picker.element);

@@ -13,7 +13,7 @@ import { references } from '../references.js';
 import { follow, watch } from '../store/effects.js';
 import { place } from '../store/state.js';
 import { openDirect } from '../people/new_directs.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 
@@ -95,7 +95,7 @@ export class Conversations {
     const [posting, replying] = /** @type {const} */ (['posting', 'replying']).map((rule) => refusalOf(channel, rule));
     const mayReply = hasThreads && !replying;
     const refusals = posting ? {
-      channel: `${posting} ${mayReply ? t('You can reply in threads and react.') : t('You can react.')}`,
+      channel: sentences(posting, mayReply ? t('You can reply in threads and react.') : t('You can react.')),
       thread: mayReply ? '' : policyText(channel, replying ? ['posting', 'replying'] : ['posting']),
     } : {};
     const audience = !channel?.hasGuests || isGuest() ? '' : channel.isDirect ? t('This conversation includes a guest.') : t('Guests can read this channel.');

@@ -8,7 +8,7 @@ import { onDemand } from '../lib/on_demand.js';
 import { afterChange, follow, watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
 import { actions } from '../store/actions.js';
-import { locale, t, tn } from '../languages/translate.js';
+import { locale, sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 /** @typedef {'About' | 'Members' | 'Pins' | 'Notifications' | 'Settings'} TabName */
@@ -124,7 +124,7 @@ export class Details {
    */
   async invite(channelId, userIds, isAgreed) {
     const { client, channels } = this.parts;
-    if (channels.get(channelId)?.isDirect) throw new Error(t('nobody can be added to a direct message. Start a new one with everybody'));
+    if (channels.get(channelId)?.isDirect) throw new Error(t('Nobody can be added to a direct message. Start a new one with everybody.'));
     return addMembers(client, { channelId, isPrivate: channels.isPrivate(channelId) }, userIds, isAgreed);
   }
 
@@ -145,15 +145,15 @@ export class Details {
     const { channels, attention, timeline, goTo } = this.parts;
     const { isPrivate, isDirect, memberCount, lastSequence } = channels.get(channelId) ?? {};
     if (!isDirect && (isPrivate || isGuest())) {
-      const hooks = this.parts.conversations.allows('manage', channelId) ? ` ${t('Any webhooks of yours in it pause until its owner adopts them.')}` : '';
+      const hooks = this.parts.conversations.allows('manage', channelId) && t('Any webhooks of yours in it pause until its owner adopts them.');
       const text = isPrivate && memberCount === 1 ? t('You are the last member, so the channel is deleted with all its messages.')
-        : isPrivate ? t('You can no longer read its messages, until a member adds you again.') + hooks
+        : isPrivate ? sentences(t('You can no longer read its messages, until a member adds you again.'), hooks)
           : t('You can no longer read its messages. As a guest you cannot return by yourself: an admin has to add you again.');
       if (!await confirmed({ title: t('Leave {channel}?', { channel: channels.nameOf(channelId) }), text, action: t('Leave') })) return false;
       await actions.submit('listed', channelId, { channelId, isListed: false, isForGood: true, memberCount });
     } else {
-      if (!attention.isOn) throw new Error(t('without an account, every conversation stays in your list. You can mute it instead'));
-      if (!channels.isListed(channelId)) throw new Error(t('it is not in your list'));
+      if (!attention.isOn) throw new Error(t('Without an account, every conversation stays in your list. You can mute it instead.'));
+      if (!channels.isListed(channelId)) throw new Error(t('This conversation is not in your list.'));
       await actions.submit('listed', channelId, { channelId, isListed: false, isDirect, lastSequence });
     }
     if (timeline.channelId === channelId) goTo('', { replace: true });

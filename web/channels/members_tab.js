@@ -12,7 +12,7 @@ import { follow, signal, watch } from '../store/effects.js';
 import { place } from '../store/state.js';
 import { whenConnected } from '../lib/connection.js';
 import { actions } from '../store/actions.js';
-import { commaList, t, tn } from '../languages/translate.js';
+import { commaList, sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').ChannelMember} Member */
 /** @typedef {import('./details.js').Details} Details */
@@ -85,11 +85,11 @@ class MemberList {
     const present = channel.isPrivate ? null : presentPeople(details, t('Also here now'), () => this.#members.value);
     const head = channel.isPrivate ? this.#add : make('div', { class: 'members-head' }, this.#count, this.#add);
     const queued = make('div', { class: 'part-note', 'aria-live': 'polite' });
-    follow(() => setText(queued, actions.all('members').filter(({ args, isDeferred }) => isDeferred && args.channelId === channel.channelId)
+    follow(() => setText(queued, sentences(...actions.all('members').filter(({ args, isDeferred }) => isDeferred && args.channelId === channel.channelId)
       .map(({ args }) => {
         const names = commaList(args.userIds.map(nameText));
         return args.isAdded ? t('{names} will be added once you are connected.', { names }) : t('{names} will be removed once you are connected.', { names });
-      }).join(' ')));
+      }))));
     this.content = [head, this.#orphaned, this.#problem, queued, this.#status, this.#list, this.#more, this.#unnamed, present];
     watch(() => (channel.isPrivate ? place.memberChecks : details.memberCount), () => this.load());
     watch(() => ({

@@ -7,7 +7,7 @@ import { hitElement } from '../search/search_hit.js';
 import { signal, watch } from '../store/effects.js';
 import { place } from '../store/state.js';
 import { whenConnected } from '../lib/connection.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 const PAUSE_MS = 1000; // between two loads, however busy the channel is
 
@@ -41,7 +41,7 @@ export function pinsTab(details, { channelId }) {
       setText(status, pins.length > 0 ? '' : mayPin ? t('Nothing is pinned here. Choose “Pin” on a message to keep it at hand for everybody.') : t('Nothing is pinned here.'));
       loaded.value = pins;
     } catch (error) {
-      setText(status, `${t('The pins could not be loaded.')} ${describe(error)}`);
+      setText(status, sentences(t('The pins could not be loaded.'), describe(error)));
     }
   }
 

@@ -12,7 +12,7 @@ import { SidebarSection, makeSectionElement } from './sidebar_section.js';
 import { computed, derive, flush, follow, signal, untracked, watch } from '../store/effects.js';
 import { place as open, tab } from '../store/state.js';
 import { actions } from '../store/actions.js';
-import { isRightToLeft, t } from '../languages/translate.js';
+import { isRightToLeft, sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('./sidebar_section.js').Listed} Listed */
 /** @typedef {{section: SidebarSection, index: number}} Place of a row */
@@ -124,7 +124,7 @@ export class Sidebar {
     try {
       await this.arranger.change(...changes);
     } catch (/** @type {any} */ error) {
-      this.tell(t('Your sidebar was not changed: {reason}.', { reason: explain(error) }));
+      this.tell(sentences(t('Your sidebar was not changed.'), explain(error)));
     }
   }
 

@@ -2,7 +2,7 @@
 // for those who may call it.
 import { backupSign } from '../backups/backup_sign.js';
 import { tab } from '../store/state.js';
-import { commaList, language, t, tn } from '../languages/translate.js';
+import { commaList, language, sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Methods['Status'][1]} Status */
 /** @typedef {{nodeId: string, isDown: boolean, isVoter: boolean, isReplica: boolean}} Server */
@@ -37,17 +37,17 @@ export function healthOf({ nodeId: ownId, role: ownRole, members, configDifferen
   if (down.length > 0) {
     const names = new Intl.ListFormat(language).format(down);
     const which = down.length === 1 ? t('{server} is not responding.', { server: names }) : t('{servers} are not responding.', { servers: names });
-    return { servers, sign: tn('{count} server down', '{count} servers down', down.length), text: `${which} ${outlook(spare)} ${t('Tell whoever runs your servers.')}` };
+    return { servers, sign: tn('{count} server down', '{count} servers down', down.length), text: sentences(which, outlook(spare), t('Tell whoever runs your servers.')) };
   }
   const running = servers.length === 1 ? t('The server is running.') : tn('All {count} server is running.', 'All {count} servers are running.', servers.length);
   if (configDifferences.length > 0) {
     const keys = commaList(configDifferences.map(({ key }) => key));
-    return { servers, sign: t('settings differ'), text: `${running} ${t('Their settings differ, so some things may work only at times: {settings}. Tell whoever runs your servers.', { settings: keys })}` };
+    return { servers, sign: t('settings differ'), text: sentences(running, t('Their settings differ, so some things may work only at times: {settings}. Tell whoever runs your servers.', { settings: keys })) };
   }
   const margin = spare > 0 ? tn('Chat goes on even if {count} of them fails.', 'Chat goes on even if {count} of them fail.', spare)
     : servers.length === 1 ? t('Chat stops if it fails.')
       : voters.length === 1 ? t('Chat stops if {server} fails.', { server: voters[0].nodeId }) : t('Chat stops if one of them fails.');
-  return { servers, sign: '', text: `${running} ${margin}` };
+  return { servers, sign: '', text: sentences(running, margin) };
 }
 
 export class ClusterHealth {

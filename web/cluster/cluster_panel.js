@@ -4,7 +4,7 @@
 import { connect } from '../raftogram.js';
 import { byId, make, setText } from '../lib/dom.js';
 import { duration } from '../lib/format.js';
-import { numberText, t, tn } from '../languages/translate.js';
+import { numberText, sentences, t, tn } from '../languages/translate.js';
 
 const POLL_MS = 1000;
 const ANSWER_MS = 1500;
@@ -30,7 +30,7 @@ const number = (text) => (text === undefined ? '–' : numberText(Number(text)))
 
 function proxiedSummary({ nodeId, leaderId, hasQuorum }) {
   const state = hasQuorum && leaderId ? t('{server} leads.', { server: leaderId }) : t('Too few servers agree on a leader.');
-  return `${state} ${t('This page is behind a proxy, so it shows the servers as {server} sees them.', { server: nodeId })}`;
+  return sentences(state, t('This page is behind a proxy, so it shows the servers as {server} sees them.', { server: nodeId }));
 }
 
 // Read replicas are counted apart: however many of them answer, they make no quorum.
@@ -39,11 +39,11 @@ function directSummary(members, statuses, leader) {
   const others = members.filter(({ isReplica }) => !isReplica);
   const answering = (group) => group.filter(({ nodeId }) => statuses.get(nodeId)).length;
   const majority = Math.floor(others.filter(({ role }) => role !== 'LEARNER').length / 2) + 1;
-  return [
+  return sentences(
     leader ? t('{server} leads.', { server: leader.nodeId }) : t('Too few servers agree on a leader.'),
     tn('{responding} of {count} server responding; chat needs {majority}.', '{responding} of {count} servers responding; chat needs {majority}.', others.length, { responding: answering(others), majority }),
     replicas.length > 0 && tn('{responding} of {count} read replica responding; chat does not depend on them.', '{responding} of {count} read replicas responding; chat does not depend on them.', replicas.length, { responding: answering(replicas) }),
-  ].filter(Boolean).join(' ');
+  );
 }
 
 export class ClusterPanel {

@@ -5,7 +5,7 @@ import { begunCommand, wordsOf } from './typed_words.js';
 import { held } from '../lib/held_calls.js';
 import { isProvisional } from '../people/new_directs.js';
 import { promptly } from '../lib/connection.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /**
  * The box in which a text was entered.
@@ -96,7 +96,7 @@ export class CommandRunner {
     }
     const found = commandIn(text);
     if (failure) {
-      box.ask(t('The commands could not be loaded: {reason}. Nothing was sent.', { reason: failure }), [t('Send as a message'), () => box.post(text)]);
+      box.ask(sentences(t('The commands could not be loaded.'), failure, t('Nothing was sent.')), [t('Send as a message'), () => box.post(text)]);
     } else if (!found) {
       box.post(text);
     } else if (!found.command) {
@@ -106,7 +106,7 @@ export class CommandRunner {
       try {
         await this.#run(found.command, (found.command.botId ? commandIn(box.written) ?? found : found).rest, box);
       } catch (/** @type {any} */ error) {
-        box.tell(t('{command} did not work: {reason}. Nothing was posted.', { command: `/${found.command.name}`, reason: explain(error) }));
+        box.tell(sentences(t('{command} did not work.', { command: `/${found.command.name}` }), explain(error), t('Nothing was posted.')));
       }
       this.#running.delete(text);
     }
@@ -120,7 +120,7 @@ export class CommandRunner {
   async #run(command, rest, box) {
     const problem = obstacleOf(command, { ...box, isLoggedIn: this.#parts.login.subject !== '' }) || misuseOf(command, rest);
     if (problem) throw new Error(problem);
-    if (box.isLater && command.run) throw new Error(t('a command cannot be scheduled'));
+    if (box.isLater && command.run) throw new Error(t('A command cannot be scheduled.'));
     const { channelId } = box;
     if (command.botId && isProvisional(channelId)) await held('RunCommand', () => this.#start(channelId));
     if (command.write) {

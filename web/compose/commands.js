@@ -10,7 +10,7 @@ import { actions } from '../store/actions.js';
 import { openDirect } from '../people/new_directs.js';
 import { QUEUED } from '../lib/connection.js';
 import { EXPECTED_MS, MEMBERS_WARNING } from '../lib/held_calls.js';
-import { language, t, tn } from '../languages/translate.js';
+import { language, sentences, t, tn } from '../languages/translate.js';
 
 /**
  * @typedef {object} Parts
@@ -55,7 +55,7 @@ const listOf = (userIds) => new Intl.ListFormat(language).format(userIds.map(nam
 /** @param {import('./typed_mentions.js').Mention} mention */
 function userIdOf({ typed, userId, candidates = [] }) {
   if (userId) return userId;
-  throw new Error(candidates.length > 0 ? t('it is not clear who {name} is. Type @ and choose from the list', { name: typed }) : t('no account is called {name}', { name: typed }));
+  throw new Error(candidates.length > 0 ? t('It is not clear who {name} is. Type @ and choose from the list.', { name: typed }) : t('No account is called {name}.', { name: typed }));
 }
 
 /**
@@ -73,7 +73,7 @@ async function recipientsIn(written) {
     const isOtherName = !mention.isName && mention.typed.slice(1) !== mention.userId && /^ \p{Lu}/u.test(rest);
     userIds.add(userIdOf(isOtherName && mention.userId ? { ...mention, userId: undefined, candidates: [mention.userId] } : mention));
     if (userIds.size > RECIPIENTS_MAX) {
-      throw new Error(tn('a direct message can go to {count} person at most. Create a private channel instead', 'a direct message can go to {count} people at most. Create a private channel instead', RECIPIENTS_MAX));
+      throw new Error(tn('A direct message can go to {count} person at most. Create a private channel instead.', 'A direct message can go to {count} people at most. Create a private channel instead.', RECIPIENTS_MAX));
     }
   }
   return { userIds: [...userIds], text: rest.replace(/^[,:]?\s*/, '') };
@@ -81,7 +81,7 @@ async function recipientsIn(written) {
 
 /** @type {NonNullable<Command['run']>} */
 async function sendDirect(rest, { client, channels, send, goTo, isStillOpen }) {
-  if (!/^[@＠]\S/.test(rest)) throw new Error(t('name the person first, as in /dm @ann Hello'));
+  if (!/^[@＠]\S/.test(rest)) throw new Error(t('Name the person first, as in /dm @ann Hello.'));
   const { userIds, text } = await recipientsIn(rest);
   // "/dm @ann @bob is late again" may be about Bob, and not for him.
   if (userIds.length > 1 && text && !await confirmed({
@@ -91,7 +91,7 @@ async function sendDirect(rest, { client, channels, send, goTo, isStillOpen }) {
     action: t('Send to all'),
   })) return false;
   const channelId = await openDirect({ client, channels }, userIds);
-  if (text && !send({ channelId, text })) throw new Error(t('too many messages are waiting to be sent'));
+  if (text && !send({ channelId, text })) throw new Error(t('Too many messages are waiting to be sent.'));
   if (isStillOpen()) goTo(channelId);
   return '';
 }
@@ -101,11 +101,11 @@ async function invite(rest, { channels, details, channelId }) {
   const typedAtMs = Date.now(); // the look-up may wait for a connection
   const mentions = await typedMentions(rest, new CommandLookUps());
   const others = mentions.reduceRight((left, { at, typed }) => left.slice(0, at) + left.slice(at + typed.length), rest);
-  if (!/^([\s,]|and)*$/.test(others) || mentions.length === 0) throw new Error(t('name only people, as in /invite @ann @bob'));
+  if (!/^([\s,]|and)*$/.test(others) || mentions.length === 0) throw new Error(t('Name only people, as in /invite @ann @bob.'));
   const userIds = [...new Set(mentions.map(userIdOf))];
   const names = listOf(userIds);
   const exposes = channels.isPrivate(channelId) && !channels.get(channelId)?.isDirect;
-  const text = [exposes && t('They will be able to read this private channel.'), Date.now() - typedAtMs >= EXPECTED_MS && MEMBERS_WARNING].filter(Boolean).join(' ');
+  const text = sentences(exposes && t('They will be able to read this private channel.'), Date.now() - typedAtMs >= EXPECTED_MS && MEMBERS_WARNING);
   const isAgreed = () => !text || confirmed({ title: t('Add {names}?', { names }), text, action: t('Add') });
   const outcome = await details.invite(channelId, userIds, isAgreed);
   if (outcome !== 'stored') return outcome && QUEUED;
@@ -131,7 +131,7 @@ export const COMMANDS = [
     takes: t('action|what follows a command'),
     about: t('Say what you are doing'),
     write(rest) {
-      if (rest.includes('\n')) throw new Error(t('an action has only one line'));
+      if (rest.includes('\n')) throw new Error(t('An action has only one line.'));
       return `/me ${rest}`;
     },
   },
@@ -167,7 +167,7 @@ export const COMMANDS = [
     async run(rest, { search }) {
       if (rest) await search.open(rest);
       else search.ask();
-      if (rest && !search.panel) throw new Error(t('search could not be loaded'));
+      if (rest && !search.panel) throw new Error(t('Search could not be loaded.'));
       return '';
     },
   },
@@ -224,10 +224,10 @@ export function commandIn(text) {
  * @param {{isLoggedIn: boolean, isInThread: boolean, hasFiles: boolean}} place
  */
 export function obstacleOf({ needsLogin, isNotForGuests, isOfChannel, run }, { isLoggedIn, isInThread, hasFiles }) {
-  if (needsLogin && !isLoggedIn) return t('it needs a login, and this chat has none');
-  if (isNotForGuests && isGuest()) return t('guests cannot use it');
-  if (isOfChannel && isInThread) return t('it is about the whole conversation, so close the thread first');
-  return run && hasFiles ? t('it cannot take files. Remove them first') : '';
+  if (needsLogin && !isLoggedIn) return t('It needs a login, and this chat has none.');
+  if (isNotForGuests && isGuest()) return t('Guests cannot use it.');
+  if (isOfChannel && isInThread) return t('It is about the whole conversation, so close the thread first.');
+  return run && hasFiles ? t('It cannot take files. Remove them first.') : '';
 }
 
 /**
@@ -237,6 +237,6 @@ export function obstacleOf({ needsLogin, isNotForGuests, isOfChannel, run }, { i
  */
 export function misuseOf({ name, takes, botId, mayBeBare }, rest) {
   if (botId) return '';
-  if (!takes) return rest ? t('nothing may follow it') : '';
-  return rest || mayBeBare ? '' : t('type it as “{usage}”', { usage: `/${name} ${takes}` });
+  if (!takes) return rest ? t('Nothing may follow it.') : '';
+  return rest || mayBeBare ? '' : t('Type it as “{usage}”.', { usage: `/${name} ${takes}` });
 }

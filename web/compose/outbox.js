@@ -17,7 +17,7 @@ import { wellFormed } from '../lib/text.js';
 import { UnsentFiles, copiesOf } from './unsent_files.js';
 import { isProvisional } from '../people/new_directs.js';
 import { UNHELD } from '../lib/held_calls.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 const ENTRIES_MAX = 200;
 const REUPLOADS_MAX = 2; // of a message whose files the cluster no longer has
@@ -47,7 +47,7 @@ const isBlocking = ({ kind, uploads, sendUnixMs, state, reason }) => !kind && !u
 
 function describe(error, { uploads, sendUnixMs }) {
   if (uploads && (!sendUnixMs || /^(FILE|LOCATION)/.test(error.reason))) return explainFileError(error);
-  return error.reason === 'FILE_NOT_FOUND' ? t('its files have expired, because they were not sent within an hour') : explain(error);
+  return error.reason === 'FILE_NOT_FOUND' ? t('Its files have expired, because they were not sent within an hour.') : explain(error);
 }
 
 const uploadIdsOf = ({ uploads = [] }) => uploads.map(({ id }) => id);
@@ -411,7 +411,7 @@ export class Outbox {
   }
 
   #fail(entry, error) {
-    Object.assign(entry, { state: 'failed', note: t('Not sent: {reason}', { reason: describe(error, entry) }), reason: reasonOf(error), problem: '' });
+    Object.assign(entry, { state: 'failed', note: sentences(t('Not sent.'), describe(error, entry)), reason: reasonOf(error), problem: '' });
     this.#stopUploads(entry);
     return this.#keep(entry, { isUpdate: entry.isKept }); // another tab may have discarded it
   }

@@ -10,7 +10,7 @@ import { pending } from '../messages/pending_changes.js';
 import { copiesOf } from './unsent_files.js';
 import { UploadRow } from '../files/upload_row.js';
 import { timeText } from '../lib/times.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 const PENDING_MS = 1000; // a change that is stored sooner is never shown as pending
 
@@ -128,21 +128,21 @@ export class OutboxView {
     if (state === 'sent') return { note: t('Sent|message'), verbs: [] };
     if (state === 'failed' && entry.uploads) {
       const retry = { LOCATION_KEPT: ['uploadAnyway'], TARGET_NOT_FOUND: [], FILE_UNREADABLE: [] }[reason] ?? ['retry'];
-      return { note: t('{sentence}.', { sentence: note }), verbs: [...retry, 'edit', 'discard'] };
+      return { note, verbs: [...retry, 'edit', 'discard'] };
     }
     if (state === 'failed') {
       const canEdit = hasText(entry) && (entry.sendUnixMs || UNSENDABLE.includes(reason));
-      return { note: t('{sentence}.', { sentence: note }), verbs: [canRetry && !FINAL.includes(reason) && 'retry', canEdit && 'edit', 'discard'].filter(Boolean) };
+      return { note, verbs: [canRetry && !FINAL.includes(reason) && 'retry', canEdit && 'edit', 'discard'].filter(Boolean) };
     }
     const outage = OUTAGES[this.#clusterState.shown];
     const busy = entry.sendUnixMs ? t('Scheduling…') : t('Sending…');
     let waiting = '';
     if (isHeld) waiting = t('Waiting for the message before it');
     else if (outage) waiting = outage;
-    else if (problem) waiting = t('Trying again: {reason}…', { reason: problem });
+    else if (problem) waiting = sentences(problem, t('Trying again…'));
     if (entry.uploads) {
       const setback = !waiting && this.#outbox.files.of(entry).find((upload) => upload.problem)?.problem;
-      if (setback) return { note: t('Trying again: {reason}…', { reason: explainFileError(setback) }), verbs: ['tryNow', 'cancel'] };
+      if (setback) return { note: sentences(explainFileError(setback), t('Trying again…')), verbs: ['tryNow', 'cancel'] };
       return { note: waiting || busy, verbs: ['cancel'] };
     }
     return waiting ? { note: waiting, verbs: ['discard'] } : { note: busy, verbs: [] };

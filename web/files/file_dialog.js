@@ -8,7 +8,7 @@ import { saveBlob } from './file_saves.js';
 import { explainFileError, fileNameElement, plainName } from './file_words.js';
 import { imageUrl, isImage } from './image_cache.js';
 import { essenceOf, playerOf } from './media_types.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {{name: string, contentType: string}} Described */
@@ -63,7 +63,7 @@ class FileDialog {
       await this.#show(blob, file);
     } catch (error) {
       const { reason } = /** @type {any} */ (error);
-      this.#warn(['FILE_NOT_FOUND', 'INVALID_FIELD'].includes(reason) ? NOT_FOUND : t('The file was not loaded: {reason}.', { reason: explainFileError(error) }));
+      this.#warn(['FILE_NOT_FOUND', 'INVALID_FIELD'].includes(reason) ? NOT_FOUND : sentences(t('The file was not loaded.'), explainFileError(error)));
     }
     if (signal.aborted) this.close();
   }

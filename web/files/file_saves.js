@@ -4,7 +4,7 @@ import { explainFileError, plainName } from './file_words.js';
 import { byteCount } from '../lib/format.js';
 import { loadOriginal } from './previews.js';
 import { TaskQueue } from '../lib/task_queue.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').StoredFile} StoredFile */
 
@@ -51,7 +51,7 @@ async function save(file) {
     saveBlob(await queue.run(signal, () => loadOriginal(file, { signal, onProgress })), file.name);
     report(file, size);
   } catch (error) {
-    report(file, signal.aborted ? size : t('Not downloaded: {reason}.', { reason: explainFileError(error) }), !signal.aborted);
+    report(file, signal.aborted ? size : sentences(t('Not downloaded.'), explainFileError(error)), !signal.aborted);
   } finally {
     running.delete(file.fileId);
   }

@@ -9,7 +9,7 @@ import { button as textButton } from '../lib/forms.js';
 import { NotShowable } from './image_cache.js';
 import { images, isOriginal, LARGE_SIDE, OnlyOnRequest, retrying } from './previews.js';
 import { onSwipe } from './swipe.js';
-import { isRightToLeft, t } from '../languages/translate.js';
+import { isRightToLeft, sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').StoredFile} StoredFile */
 /** @typedef {import('../messages/timeline.js').Timeline} Timeline */
@@ -130,7 +130,7 @@ class Viewer {
       setText(this.#status, step < 0 ? t('Looking for earlier photos…') : t('Looking for later photos…'));
       await this.#album.extend(step).catch((error) => {
         const reason = explain(error);
-        problem = step < 0 ? t('The earlier messages could not be read: {reason}.', { reason }) : t('The later messages could not be read: {reason}.', { reason });
+        problem = step < 0 ? sentences(t('The earlier messages could not be read.'), reason) : sentences(t('The later messages could not be read.'), reason);
       });
       if (signal.aborted) return;
     }
@@ -203,7 +203,7 @@ class Viewer {
       if (size === 'large') return; // the small one stays
       if (error instanceof OnlyOnRequest) onTooLarge?.();
       else if (error instanceof NotShowable) setText(this.#status, t('This image is damaged, too large, or in a format that this browser cannot show. You can download it.'));
-      else setText(this.#status, t('The image could not be loaded: {reason}.', { reason: explainFileError(error) }));
+      else setText(this.#status, sentences(t('The image could not be loaded.'), explainFileError(error)));
     });
     if (!image) return undefined;
     const element = make('img', { src: image.url, alt: plainName(file.name), draggable: 'false' });

@@ -7,7 +7,7 @@ import { byteCount } from '../lib/format.js';
 import { button } from '../lib/forms.js';
 import { essenceOf } from './media_types.js';
 import { loadOriginal, retrying } from './previews.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /** @type {{fileId: string, dialog: HTMLDialogElement} | null} */
 let current = null;
@@ -33,7 +33,7 @@ export async function openExport(file, verb) {
   };
   /** @param {{loaded: number}} progress */
   const onProgress = ({ loaded }) => tell(t('{size} of {total}', { size: byteCount(loaded), total: byteCount(Number(file.size)) }));
-  const blob = await retrying(() => loadOriginal(file, { signal, onProgress }), signal, (error) => tell(t('Not downloaded: {reason}.', { reason: explainFileError(error) }), true));
+  const blob = await retrying(() => loadOriginal(file, { signal, onProgress }), signal, (error) => tell(sentences(t('Not downloaded.'), explainFileError(error)), true));
   if (!blob) return;
   const save = () => {
     saveBlob(blob, file.name);

@@ -5,7 +5,7 @@ import { byteCount } from '../lib/format.js';
 import { imageUrl, isPreviewed } from './image_cache.js';
 import { playerOf } from './media_types.js';
 import { onDemand } from '../lib/on_demand.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('./upload.js').Upload} Upload */
 
@@ -55,7 +55,7 @@ export class UploadRow {
     this.#progress.setAttribute('aria-label', t('Upload of {file}', { file: plainName(name) }));
     this.#save.setAttribute('aria-label', t('Save {file}', { file: plainName(name) }));
     this.#save.addEventListener('click', () => upload.data()
-      .then((data) => saveCopy(data, name), (error) => setText(this.#facts, t('Not saved: {reason}.', { reason: explainFileError(error) }))));
+      .then((data) => saveCopy(data, name), (error) => setText(this.#facts, sentences(t('Not saved.'), explainFileError(error)))));
     this.#remove.addEventListener('click', () => draft?.onRemove());
     this.#retry.addEventListener('click', () => {
       this.#remove.focus();
@@ -88,8 +88,8 @@ export class UploadRow {
     if (hasFailed) state = 'failed';
     this.element.dataset.state = state;
     const status = factsOf(this.#upload);
-    const facts = isOnlyHere && !isCopying ? t('{status}. This browser cannot store it: keep this tab open', { status }) : status;
-    setText(this.#facts, hasFailed && this.#draft ? t('Not uploaded: {reason}.', { reason: explainFileError(error) }) : facts);
+    const facts = isOnlyHere && !isCopying ? `${status} · ${t('This browser cannot store it: keep this tab open.')}` : status;
+    setText(this.#facts, hasFailed && this.#draft ? sentences(t('Not uploaded.'), explainFileError(error)) : facts);
     this.#progress.hidden = state !== 'uploading';
     this.#progress.value = (sentBytes ?? 0) / (record.size || 1);
     this.#save.hidden = isMissing || error.reason === 'FILE_UNREADABLE';

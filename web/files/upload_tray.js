@@ -2,7 +2,7 @@
 import { icon, make, setText } from '../lib/dom.js';
 import { plainName } from './file_words.js';
 import { UploadRow } from './upload_row.js';
-import { t, tn } from '../languages/translate.js';
+import { sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('./upload.js').Upload} Upload */
@@ -103,9 +103,9 @@ export class UploadTray {
     const kept = files.slice(0, capacity).map((file) => this.#files.add(place, file));
     const left = files.slice(capacity);
     if (left.length > 0) {
-      const reason = this.#files.capacity > 0 ? tn('a message can have {count} file', 'a message can have {count} files', MESSAGE_FILES_MAX) : t('too many files are unsent. Send or remove some first');
-      if (left.length === 1) tell(t('{file} was not added: {reason}.', { file: plainName(left[0].name), reason }));
-      else tell(tn('{count} file was not added: {reason}.', '{count} files were not added: {reason}.', left.length, { reason }));
+      const reason = this.#files.capacity > 0 ? tn('A message can have {count} file.', 'A message can have {count} files.', MESSAGE_FILES_MAX) : t('Too many files are unsent. Send or remove some first.');
+      if (left.length === 1) tell(sentences(t('{file} was not added.', { file: plainName(left[0].name) }), reason));
+      else tell(sentences(tn('{count} file was not added.', '{count} files were not added.', left.length), reason));
     }
     return (await Promise.all(kept)).every(Boolean) && left.length === 0;
   }

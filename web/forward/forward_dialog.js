@@ -94,13 +94,13 @@ export function openForward(parts, subject, send, typed) {
   const action = async () => {
     const [{ channel }, seen, written] = [picker, warnings.text, comment.value];
     const text = textOf(withEmoji(written), link);
-    if (!channel) throw new Error(t('choose where to forward the message'));
-    if (new Blob([text]).size > Number(client.hello?.maxPayloadBytes ?? Infinity)) throw new Error(t('the comment is too long'));
+    if (!channel) throw new Error(t('Choose where to forward the message.'));
+    if (new Blob([text]).size > Number(client.hello?.maxPayloadBytes ?? Infinity)) throw new Error(t('The comment is too long.'));
     await warnings.finish();
     if (![seen, ''].includes(warnings.text)) return t('Nothing was sent yet. Read the warning, then choose Forward again.');
     if (attention.asksAboutEveryone(channel) && !await isEveryoneAgreed(text, channel.joinedCount ?? 0, '')) return '';
     if (!dialog.open || comment.value !== written || picker.channel?.channelId !== channel.channelId) return '';
-    if (!send({ channelId: channel.channelId, text })) throw new Error(t('too many other messages are waiting'));
+    if (!send({ channelId: channel.channelId, text })) throw new Error(t('Too many other messages are waiting.'));
     comment.value = '';
     dialog.close();
     return tellSent(parts, channel.channelId);

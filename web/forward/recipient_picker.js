@@ -14,6 +14,7 @@ import { directIdOf } from '../people/new_directs.js';
 import { permits } from '../policy/permissions.js';
 import { tab } from '../store/state.js';
 import { t, tParts, tn } from '../languages/translate.js';
+import { spokenAround } from '../lib/spoken.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 /** @typedef {Channel | string} Recipient a conversation, or a person's id */
@@ -124,9 +125,7 @@ export class RecipientPicker {
     this.#chips.hidden = !first;
     this.#chips.replaceChildren(...chosen.map((recipient) => {
       const chip = button('', () => this.#set(chosen.filter((other) => other !== recipient)), 'chip');
-      const name = new DocumentFragment();
-      name.append(...contentOf(recipient));
-      chip.append(...tParts('Remove {name}', { name }).map((piece) => (piece === name ? piece : make('span', { class: 'visually-hidden' }, piece))), icon('close'));
+      chip.append(...spokenAround((name) => tParts('Remove {name}', { name }), ...contentOf(recipient)), icon('close'));
       return make('li', {}, chip);
     }));
     this.element.classList.toggle('is-done', Boolean(first));

@@ -68,3 +68,6 @@ export const listText = (items, type) => new Intl.ListFormat(catalog ? locale : 
 
 /** @type {(items: string[]) => string} "A, B, C" */
 export const commaList = (items) => items.join(t(', |between the items of a list'));
+
+/** @type {(...all: unknown[]) => string} Joins whole sentences, and leaves out falsy values. Full-width marks bring their own space. */
+export const sentences = (...all) => all.filter(Boolean).map((text, i, { length }) => (i === length - 1 || /[。！？]$/.test(`${text}`) ? text : `${text} `)).join('');

@@ -1,73 +1,73 @@
 // Describes errors in words for people. Status codes and reasons are for programs, and are never shown.
-import { language, t } from '../languages/translate.js';
+import { isolate, language, sentences, t } from '../languages/translate.js';
 
-const UNKNOWN_OUTCOME = t('the server did not respond, so it may or may not have worked');
-const NOT_ALLOWED = t('you do not have permission');
-const LOGIN_ENDED = t('you are no longer logged in');
+const UNKNOWN_OUTCOME = t('The server did not respond, so it may or may not have worked.');
+const NOT_ALLOWED = t('You do not have permission.');
+const LOGIN_ENDED = t('You are no longer logged in.');
 
 /** @type {Record<string, string>} */
 const BY_REASON = {
-  NOT_CONNECTED: t('it needs a connection, and no server could be reached'),
+  NOT_CONNECTED: t('It needs a connection, and no server could be reached.'),
   TIMEOUT: UNKNOWN_OUTCOME,
   CONNECTION_LOST: UNKNOWN_OUTCOME,
   COMMIT_UNKNOWN: UNKNOWN_OUTCOME,
-  NO_QUORUM: t('too few servers are running'),
-  MEMBER_TOO_OLD: t('this works once all servers are upgraded'),
-  NOT_PRIVATE: t('this works once all servers are upgraded'),
-  CURSOR_TRIMMED: t('the oldest messages are not there any more'),
-  CHANNEL_NOT_FOUND: t('there is no such channel'),
-  CHANNEL_DELETED: t('the channel was deleted'),
-  CHANNEL_ARCHIVED: t('the channel is archived'),
-  CHANNEL_ID_RESERVED: t('an earlier channel had this id. Choose another one'),
-  CHANNEL_IN_TRASH: t('a channel with this id is in the trash'),
-  CHANNEL_MOVED: t('the channel has been made private'),
-  CHANNEL_RESTRICTED: t('only some people may do that in this channel'),
-  DEFAULT_CHANNEL: t('new people join this channel automatically. Remove it from the default channels first'),
-  JOINS_INCOMPLETE: t('not all members of this channel are known yet. Choose them one by one'),
-  TRASH_FULL: t('you have too many channels in the trash. Ask an admin to delete some of them permanently'),
-  GROUP_NOT_FOUND: t('there is no such group'),
-  TOO_MANY_ADDITIONS: t('you have added one of these people to 50 conversations that they have not read yet'),
-  TOO_MANY_GROUPS: t('there are too many groups. Delete one first'),
-  TOO_MANY_SCHEDULED: t('you have 100 scheduled messages and reminders. Cancel one first'),
-  SCHEDULED_NOT_FOUND: t('it was sent, changed or cancelled in the meantime'),
-  GUEST_ENDED: t('their last day as a guest has passed. Change it first'),
-  TOO_MANY_GUEST_CHANNELS: t('that guest is in too many channels. Remove them from some first'),
-  REMOVED_FROM_CHANNEL: t('you are no longer a member'),
-  TARGET_NOT_FOUND: t('that message is not there any more'),
-  COMMAND_NOT_FOUND: t('no app has this command any more'),
-  BUTTON_NOT_FOUND: t('that button is not there any more'),
-  BOT_UNAVAILABLE: t('its bot is disabled'),
-  NOT_AUTHOR: t('only its author may do that'),
+  NO_QUORUM: t('Too few servers are running.'),
+  MEMBER_TOO_OLD: t('This works once all servers are upgraded.'),
+  NOT_PRIVATE: t('This works once all servers are upgraded.'),
+  CURSOR_TRIMMED: t('The oldest messages are not there any more.'),
+  CHANNEL_NOT_FOUND: t('There is no such channel.'),
+  CHANNEL_DELETED: t('The channel was deleted.'),
+  CHANNEL_ARCHIVED: t('The channel is archived.'),
+  CHANNEL_ID_RESERVED: t('An earlier channel had this id. Choose another one.'),
+  CHANNEL_IN_TRASH: t('A channel with this id is in the trash.'),
+  CHANNEL_MOVED: t('The channel has been made private.'),
+  CHANNEL_RESTRICTED: t('Only some people may do that in this channel.'),
+  DEFAULT_CHANNEL: t('New people join this channel automatically. Remove it from the default channels first.'),
+  JOINS_INCOMPLETE: t('Not all members of this channel are known yet. Choose them one by one.'),
+  TRASH_FULL: t('You have too many channels in the trash. Ask an admin to delete some of them permanently.'),
+  GROUP_NOT_FOUND: t('There is no such group.'),
+  TOO_MANY_ADDITIONS: t('You have added one of these people to 50 conversations that they have not read yet.'),
+  TOO_MANY_GROUPS: t('There are too many groups. Delete one first.'),
+  TOO_MANY_SCHEDULED: t('You have 100 scheduled messages and reminders. Cancel one first.'),
+  SCHEDULED_NOT_FOUND: t('It was sent, changed or cancelled in the meantime.'),
+  GUEST_ENDED: t('Their last day as a guest has passed. Change it first.'),
+  TOO_MANY_GUEST_CHANNELS: t('That guest is in too many channels. Remove them from some first.'),
+  REMOVED_FROM_CHANNEL: t('You are no longer a member.'),
+  TARGET_NOT_FOUND: t('That message is not there any more.'),
+  COMMAND_NOT_FOUND: t('No app has this command any more.'),
+  BUTTON_NOT_FOUND: t('That button is not there any more.'),
+  BOT_UNAVAILABLE: t('Its bot is disabled.'),
+  NOT_AUTHOR: t('Only its author may do that.'),
   FORBIDDEN: NOT_ALLOWED,
-  PAYLOAD_TOO_LARGE: t('it is too long'),
-  FRAME_TOO_LARGE: t('it is too long'),
-  TOO_MANY_EDITS: t('that message cannot be edited again'),
-  TOO_MANY_REACTIONS: t('that message cannot take more reactions'),
-  OVERLOADED: t('the server is too busy. Try again in a moment'),
-  QUEUE_FULL: t('the server is too busy. Try again in a moment'),
-  DISK_FULL: t('the server has run out of storage. Tell an admin'),
-  CORRUPT: t('the server’s copy of it is damaged. Tell an admin'),
-  CLUSTER_CHANGED: t('the chat was restored from a backup, or set up anew'),
-  SEARCH_DISABLED: t('search is turned off on this server'),
-  HOST_NOT_ALLOWED: t('webhooks may not send to this address. Ask whoever runs your servers to add its host and port to webhooks.allowed_hosts'),
-  SECOND_FACTOR_REQUIRED: t('your account needs a second factor first'),
-  OTHER_NAME: t('it was written under another name, before you logged in'),
+  PAYLOAD_TOO_LARGE: t('It is too long.'),
+  FRAME_TOO_LARGE: t('It is too long.'),
+  TOO_MANY_EDITS: t('That message cannot be edited again.'),
+  TOO_MANY_REACTIONS: t('That message cannot take more reactions.'),
+  OVERLOADED: t('The server is too busy. Try again in a moment.'),
+  QUEUE_FULL: t('The server is too busy. Try again in a moment.'),
+  DISK_FULL: t('The server has run out of storage. Tell an admin.'),
+  CORRUPT: t('The server’s copy of it is damaged. Tell an admin.'),
+  CLUSTER_CHANGED: t('The chat was restored from a backup, or set up anew.'),
+  SEARCH_DISABLED: t('Search is turned off on this server.'),
+  HOST_NOT_ALLOWED: t('Webhooks may not send to this address. Ask whoever runs your servers to add its host and port to webhooks.allowed_hosts.'),
+  SECOND_FACTOR_REQUIRED: t('Your account needs a second factor first.'),
+  OTHER_NAME: t('It was written under another name, before you logged in.'),
 };
 
 /** @type {Record<number, string>} by gRPC status or JSON-RPC code */
 const BY_CODE = {
-  1: t('it was cancelled'),
-  3: t('the server did not accept it'),
+  1: t('It was cancelled.'),
+  3: t('The server did not accept it.'),
   4: UNKNOWN_OUTCOME,
-  5: t('it is not there any more'),
-  6: t('it exists already'),
+  5: t('It is not there any more.'),
+  6: t('It exists already.'),
   7: NOT_ALLOWED,
-  8: t('a limit was reached'),
+  8: t('A limit was reached.'),
   10: UNKNOWN_OUTCOME,
-  12: t('this works once the server is upgraded'),
-  14: t('the server is unavailable right now'),
+  12: t('This works once the server is upgraded.'),
+  14: t('The server is unavailable right now.'),
   16: LOGIN_ENDED,
-  [-32601]: t('this works once the server is upgraded'),
+  [-32601]: t('This works once the server is upgraded.'),
 };
 
 // With these, a node's message says which field or limit is meant.
@@ -87,20 +87,23 @@ export const isTooOld = ({ reason, code }) => reason === 'MEMBER_TOO_OLD' || cod
  */
 export function throwForManager(error) {
   if (error.reason !== 'FORBIDDEN') throw error;
-  throw new Error(t('it needs an admin. A channel’s creator may do it only until others have written there, and cannot undo what an admin has set'));
+  throw new Error(t('It needs an admin. A channel’s creator may do it only until others have written there, and cannot undo what an admin has set.'));
 }
 
-/** @type {(reason: string, detail: string) => string} A node's messages are in English. */
-export const withNodeMessage = (reason, detail) => (language === 'en' ? detail : t('{reason} ({detail})', { reason, detail }));
+/** @type {(message: string) => string} The messages of a node or a browser may lack a capital and a period. */
+export const asSentence = (message) => isolate(message.replace(/^[a-z](?=[a-z’']*[ ,:])/, (first) => first.toUpperCase()).replace(/[^\p{Sentence_Terminal}…\p{Cf}](?=\p{Cf}*$)/u, '$&.'));
+
+/** @type {(summary: string, message: string) => string} A node's messages are in English. */
+export const withNodeMessage = (summary, message) => sentences(language !== 'en' && summary, asSentence(message));
 
 /**
- * Returns the end of a sentence, such as "Not sent: …".
+ * Returns whole sentences. They may follow one that says what has failed.
  * @param {{reason?: string, code?: number, message?: string}} error
  */
 export function explain({ reason = '', code, message = '' }) {
   if (Object.hasOwn(BY_REASON, reason)) return BY_REASON[reason];
-  if (message.includes('send_unix_ms')) return t('its time has passed');
-  const clause = BY_CODE[code ?? 0] ?? t('something went wrong');
-  if (!message || !DETAILED_CODES.includes(code) || CODE_IN_TEXT.test(message)) return clause;
-  return code === undefined ? message : t(`|${reason}`) || withNodeMessage(clause, message); // not translated: scripts/languages/reasons.mjs
+  if (message.includes('send_unix_ms')) return t('Its time has passed.');
+  const summary = BY_CODE[code ?? 0] ?? t('Something went wrong.');
+  if (!message || !DETAILED_CODES.includes(code) || CODE_IN_TEXT.test(message)) return summary;
+  return code === undefined ? asSentence(message) : t(`|${reason}`) || withNodeMessage(summary, message); // not translated: scripts/languages/reasons.mjs
 }

@@ -1,7 +1,7 @@
 // Building blocks for the forms of accounts: fields, submission with error reporting, and secrets to copy.
 import { make, setText } from './dom.js';
 import { explain, withNodeMessage } from './errors.js';
-import { language, t, tn } from '../languages/translate.js';
+import { t, tn } from '../languages/translate.js';
 
 /** @typedef {Node | string | null} Child */
 
@@ -28,9 +28,7 @@ const PROBLEMS = {
 
 /** @param {any} error */
 export function describe(error) {
-  const text = PROBLEMS[error.reason] ?? (error.reason === 'MAIL_FAILED' && error.message ? withNodeMessage(t('the mail was not sent'), error.message) : explain(error));
-  const sentence = text[0].toLocaleUpperCase(language) + text.slice(1);
-  return /[\p{Sentence_Terminal}…]\p{Cf}*$/u.test(sentence) ? sentence : t('{sentence}.', { sentence });
+  return PROBLEMS[error.reason] ?? (error.reason === 'MAIL_FAILED' && error.message ? withNodeMessage(t('The mail was not sent.'), error.message) : explain(error));
 }
 
 /**

@@ -2,7 +2,7 @@
 import { icon, make, setText } from './dom.js';
 import { button, describe } from './forms.js';
 import { promptly, whenConnected } from './connection.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /**
  * @template Item
@@ -110,7 +110,7 @@ export class PagedList {
     } catch (error) {
       if (round !== this.#round) return undefined;
       if (isFirst) this.#list.replaceChildren();
-      setText(this.#status, `${t('The list could not be loaded.')} ${describe(error)}`);
+      setText(this.#status, sentences(t('The list could not be loaded.'), describe(error)));
       return undefined;
     }
     const rows = items.slice(0, ROWS_PER_STEP).map(this.#options.rowOf);

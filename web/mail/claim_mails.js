@@ -6,7 +6,7 @@ import { Mailing } from './mailing.js';
 import { peoplePage } from '../people/people_search.js';
 import { DAY_MS } from '../lib/times.js';
 import { whenConnected } from '../lib/connection.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /**
  * @param {string} text
@@ -45,6 +45,6 @@ export async function openClaimMails(client, text) {
     mailing.show(await findUnclaimed(text));
     setText(status, mailing.element.hidden ? t('Nobody in this list is waiting for a link.') : '');
   } catch (error) {
-    setText(status, `${t('The list could not be loaded.')} ${describe(error)}`);
+    setText(status, sentences(t('The list could not be loaded.'), describe(error)));
   }
 }

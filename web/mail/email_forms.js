@@ -3,7 +3,7 @@ import { make } from '../lib/dom.js';
 import { CALL_OPTIONS, field, form, input, passwordField, usernameHint } from '../lib/forms.js';
 import { MAIL_OPTIONS } from './mailing.js';
 import { section } from '../lib/tabbed_dialog.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {{token: string, userId: string} | null} Session that of this browser */
@@ -67,9 +67,9 @@ export function confirmationForm(client, code, session, onDone) {
       if (before && now?.isEmailConfirmed && (!before.isEmailConfirmed || before.email !== now.email)) return { user: now };
       if (error.code !== 7 && error.code !== 5) throw error;
       const spent = t('This link has expired or was already used.');
-      if (now?.isEmailConfirmed) throw new Error(`${spent} ${t('Your confirmed address is {email}.', { email: now.email })}`);
-      throw new Error(`${spent} ${now ? t('Ask for a new one in your account, under “Login”.')
-        : t('If the connection dropped, it may have worked. Check that, or ask for a new one in your account, under “Login”.')}`);
+      if (now?.isEmailConfirmed) throw new Error(sentences(spent, t('Your confirmed address is {email}.', { email: now.email })));
+      throw new Error(sentences(spent, now ? t('Ask for a new one in your account, under “Login”.')
+        : t('If the connection dropped, it may have worked. Check that, or ask for a new one in your account, under “Login”.')));
     });
     onDone(user);
   };

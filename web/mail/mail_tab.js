@@ -7,7 +7,7 @@ import { MAIL_OPTIONS } from './mailing.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { timeText } from '../lib/times.js';
 import { whenConnected } from '../lib/connection.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /** @param {{client: import('../raftogram.js').Client, ownUserId: string}} admin */
 export function mailTab({ client, ownUserId }) {
@@ -18,10 +18,10 @@ export function mailTab({ client, ownUserId }) {
       const { failures, lastSentUnixMs } = await whenConnected(status, () => client.call('GetMailStatus', {}, CALL_OPTIONS));
       list.replaceChildren(...failures.map(({ unixMs, purpose, userId, error }) => make('li', {}, make('div', { class: 'row-text' },
         make('bdi', {}, error), make('small', {}, [timeText(unixMs), purpose, userId && t('to {username}', { username: `@${userId}` })].filter(Boolean).join(' · '))))));
-      const last = Number(lastSentUnixMs) > 0 ? ` ${t('The last mail was accepted {date}.', { date: timeText(lastSentUnixMs) })}` : '';
-      setText(status, `${failures.length === 0 ? t('None.|no failures') : t('Newest first.')}${last}`);
+      const last = Number(lastSentUnixMs) > 0 && t('The last mail was accepted {date}.', { date: timeText(lastSentUnixMs) });
+      setText(status, sentences(failures.length === 0 ? t('None.|no failures') : t('Newest first.'), last));
     } catch (error) {
-      setText(status, `${t('The list could not be loaded.')} ${describe(error)}`);
+      setText(status, sentences(t('The list could not be loaded.'), describe(error)));
     }
   };
   const address = emailInput('test-mail-address');

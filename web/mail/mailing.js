@@ -4,7 +4,7 @@ import { button, describe } from '../lib/forms.js';
 import { InviteRun, mailedInvites, recipientKey } from './invite_run.js';
 import { mail } from './mail.js';
 import { held } from '../lib/held_calls.js';
-import { t, tn } from '../languages/translate.js';
+import { sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Methods['CreateInvite'][0]} Invite */
@@ -37,12 +37,12 @@ export async function requireMail(client) {
 
 /** @type {(first: string, others: {failed?: number, unconfirmed?: number, leftOut: number}) => string} */
 function summaryOf(first, { failed, unconfirmed, leftOut }) {
-  return [
+  return sentences(
     first,
     failed && tn('{count} failed.|invites', '{count} failed.|invites', failed),
     unconfirmed && tn('{count} unconfirmed.|invites', '{count} unconfirmed.|invites', unconfirmed),
     leftOut && tn('{count} left out.|recipients', '{count} left out.|recipients', leftOut),
-  ].filter(Boolean).join(' ');
+  );
 }
 
 export class Mailing {
@@ -154,7 +154,7 @@ export class Mailing {
     const whyStopped = await run.run((activity) => {
       if (!dialog?.open) run.stop();
       const progress = tn('{count} of {total} sent.|invites', '{count} of {total} sent.|invites', count('sent'), { count: count('sent'), total: jobs.length });
-      setText(this.#summary, `${progress} ${activity} ${t('Keep this dialog open.')}`);
+      setText(this.#summary, sentences(progress, activity, t('Keep this dialog open.')));
     }).catch(describe);
     this.#run = null;
     if (document.activeElement === this.#stop) this.#list.focus();
@@ -162,8 +162,8 @@ export class Mailing {
     const [sent, waiting] = [count('sent'), count('waiting')];
     const leftOut = this.#rows.size - jobs.length + count('has an account'); // not translated: a State
     const others = { failed: count('failed'), unconfirmed: count('unconfirmed', 'sending'), leftOut };
-    const rest = waiting > 0 ? ` ${whyStopped} ${tn('Send again for the other {count}.', 'Send again for the other {count}.', waiting, { count: waiting })}` : '';
-    setText(this.#summary, summaryOf(tn('{count} sent.|invites', '{count} sent.|invites', sent), others) + rest);
+    const rest = waiting > 0 ? sentences(whyStopped, tn('Send again for the other {count}.', 'Send again for the other {count}.', waiting, { count: waiting })) : '';
+    setText(this.#summary, sentences(summaryOf(tn('{count} sent.|invites', '{count} sent.|invites', sent), others), rest));
     this.#list.scrollTop = 0;
     return count('waiting', 'sending') === 0;
   }

@@ -1,5 +1,5 @@
 // The user's edits, deletions and reactions that wait in the outbox, laid over the messages that they are about.
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('./transcript.js').View} View */
 /**
@@ -53,6 +53,6 @@ export function withPending(view, channelId, { withNewest = false } = {}) {
     ...view,
     message: edit ? { ...view.message, text: edit.text, mentioned: undefined } : view.message,
     reactions,
-    pending: note ? { note: `${LEADS[main?.kind ?? 'REACTION']} ${note}`, editId: edit?.clientMessageId, isDeletion: Boolean(deletion), discard: main?.discard } : undefined,
+    pending: note ? { note: sentences(LEADS[main?.kind ?? 'REACTION'], note), editId: edit?.clientMessageId, isDeletion: Boolean(deletion), discard: main?.discard } : undefined,
   };
 }

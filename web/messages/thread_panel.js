@@ -23,7 +23,7 @@ import { tab } from '../store/state.js';
 import { afterChange, watch } from '../store/effects.js';
 import { overrides } from '../store/overrides.js';
 import { showTopDay } from './top_day.js';
-import { t, tn } from '../languages/translate.js';
+import { sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {'link' | 'new' | 'top' | 'end'} Start `link`: the reply that the address names */
 
@@ -349,7 +349,7 @@ export class ThreadPanel {
   #toggleFollow() {
     const thread = this.#thread;
     if (!thread) return;
-    const failure = thread.isFollowed ? t('You are still following the thread') : t('You are not following the thread yet');
+    const failure = thread.isFollowed ? t('You are still following the thread.') : t('You are not following the thread yet.');
     this.#attention.attempt(failure, () => followThread(this.#timeline.channelId ?? '', thread.sequence, !thread.isFollowed));
   }
 
@@ -421,7 +421,7 @@ export class ThreadPanel {
     setExcerpt(this.#subject, thread.hasFirst ? this.#timeline.rows.titleOf(first.sequence) || attributedWords(first.transcript.viewOf(first.message)) : '');
     this.#lookForBots(thread);
     setText(this.#note, state === 'loading' ? (tab.isConnected ? t('Loading…') : WAITING)
-      : state === 'failed' ? t('The replies could not be loaded: {reason}.', { reason: explain(/** @type {any} */ (thread.error)) }) : this.#isKept ? t('Not up to date') : '');
+      : state === 'failed' ? sentences(t('The replies could not be loaded.'), explain(/** @type {any} */ (thread.error))) : this.#isKept ? t('Not up to date') : '');
     setText(this.#more, state === 'failed' ? t('Retry') : t('Show later replies'));
     this.#gone.hidden = thread.hasFirst || state === 'loading' || state === 'failed';
     this.#earlier.hidden = !hasEarlier;

@@ -28,7 +28,7 @@ import { place as open, tab } from '../store/state.js';
 import { redirect } from '../lib/trail.js';
 import { isProvisional } from '../people/new_directs.js';
 import { showTopDay } from './top_day.js';
-import { t, tn } from '../languages/translate.js';
+import { sentences, t, tn } from '../languages/translate.js';
 
 const PAGE = 50;
 const STEP = 20; // messages read at once while one scrolls: they are laid out in one frame
@@ -329,7 +329,7 @@ export class Timeline extends EventTarget {
       const isShown = await this.#load(sequence > 0 ? { sequence, offset: 0, takesFocus: true } : null);
       if (isShown && sequence === 0) this.#notice.show(t('There are no messages from that day on.'));
     } catch (error) {
-      this.#notice.show(t('That day could not be found: {reason}.', { reason: explain(error) }));
+      this.#notice.show(sentences(t('That day could not be found.'), explain(error)));
     }
   }
 
@@ -337,7 +337,7 @@ export class Timeline extends EventTarget {
     this.#keptDivider = 0;
     const counting = this.#reading.markUnread(row, this.#latest);
     this.scheduleSettle();
-    await counting.catch((error) => this.#notice.show(t('The unread messages could not be counted: {reason}.', { reason: explain(error) })));
+    await counting.catch((error) => this.#notice.show(sentences(t('The unread messages could not be counted.'), explain(error))));
   }
 
   #readAll() {
@@ -631,7 +631,7 @@ export class Timeline extends EventTarget {
       this.#error.hidden = false;
       this.#error.classList.toggle('is-absence', absence !== '');
       byId('timeline-retry').hidden = absence !== '';
-      setText(byId('timeline-error-text'), absence || t('The messages could not be loaded: {reason}.', { reason: explain(error) }));
+      setText(byId('timeline-error-text'), absence || sentences(t('The messages could not be loaded.'), explain(error)));
       this.#edge.textContent = '';
     });
     this.#region.setAttribute('aria-busy', 'false');

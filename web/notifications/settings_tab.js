@@ -6,7 +6,7 @@ import { section } from '../lib/tabbed_dialog.js';
 import { promptly, queuedNote, whenConnected } from '../lib/connection.js';
 import { actions } from '../store/actions.js';
 import { session } from '../store/state.js';
-import { locale, t } from '../languages/translate.js';
+import { locale, sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('./hours.js').Hours} Hours */
 /** @typedef {{client: import('../raftogram.js').Client, user: import('../raftogram.js').User, hasMail: boolean}} Options */
@@ -118,6 +118,6 @@ export function notificationsTab(options, show) {
   const load = () => loadSettings(options.client, CALL_OPTIONS);
   promptly(load).then(() => session.notifications ?? whenConnected(status, load)).then(
     (settings) => show([settingsForm(options, actions.all('notifications').reduce((now, { args }) => withChange(now, args), settings))]),
-    (error) => show([make('p', { class: 'part-news', role: 'alert' }, `${t('Your settings could not be loaded.')} ${describe(error)}`)]));
+    (error) => show([make('p', { class: 'part-news', role: 'alert' }, sentences(t('Your settings could not be loaded.'), describe(error)))]));
   return [status];
 }

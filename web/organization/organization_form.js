@@ -6,7 +6,7 @@ import { SIDE_PIXELS, loadImage } from '../people/square.js';
 import { section } from '../lib/tabbed_dialog.js';
 import { whenConnected } from '../lib/connection.js';
 import { held } from '../lib/held_calls.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 
@@ -101,6 +101,6 @@ export function organizationTab({ client }) {
       section(t('Your organization'), t('Its name and logo show in the sidebar and on the login screen. Anybody who can reach this server sees them, also without a login.'),
         form({ id: 'organization-form', submit: t('Save name'), action }, field(t('Name'), name))),
       logoSection(client, current.logoUrl !== ''));
-  }, (error) => setText(status, `${t('The name and logo could not be loaded.')} ${describe(error)}`));
+  }, (error) => setText(status, sentences(t('The name and logo could not be loaded.'), describe(error))));
   return [element];
 }

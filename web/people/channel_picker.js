@@ -4,7 +4,8 @@ import { channelPage, nameOfChannel } from './channel_pages.js';
 import { icon, make, setText } from '../lib/dom.js';
 import { button } from '../lib/forms.js';
 import { PagedList } from '../lib/paged_list.js';
-import { t, tn } from '../languages/translate.js';
+import { t, tParts, tn } from '../languages/translate.js';
+import { spokenAround } from '../lib/spoken.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 
@@ -67,7 +68,7 @@ export class ChannelPicker {
     this.#chips.hidden = this.#chosen.size === 0;
     this.#chips.replaceChildren(...[...this.#chosen.values()].map((chosen) => {
       const chip = button('', () => this.#toggle(chosen), 'chip');
-      chip.append(make('span', { class: 'visually-hidden' }, `${t('Remove')} `), signOf(chosen, ''), make('bdi', {}, nameOfChannel(chosen)), icon('close'));
+      chip.append(...spokenAround((name) => tParts('Remove {name}', { name }), signOf(chosen, ''), make('bdi', {}, nameOfChannel(chosen))), icon('close'));
       return make('li', {}, chip);
     }));
     this.#list.focus(channelId, channel);

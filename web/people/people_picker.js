@@ -5,7 +5,8 @@ import { button, field, input } from '../lib/forms.js';
 import { nameElement } from './names.js';
 import { PeopleSearch } from './people_search.js';
 import { session } from '../store/state.js';
-import { t, tn } from '../languages/translate.js';
+import { t, tParts, tn } from '../languages/translate.js';
+import { spokenAround } from '../lib/spoken.js';
 
 export class PeoplePicker {
   /** @type {Set<string>} */
@@ -84,7 +85,7 @@ export class PeoplePicker {
     this.#chips.hidden = this.#chosen.size === 0;
     this.#chips.replaceChildren(...[...this.#chosen].map((userId) => {
       const chip = button('', () => this.#toggle(userId), 'chip');
-      chip.append(make('span', { class: 'visually-hidden' }, `${t('Remove')} `), nameElement(userId), icon('close'));
+      chip.append(...spokenAround((name) => tParts('Remove {name}', { name }), nameElement(userId)), icon('close'));
       return make('li', {}, chip);
     }));
   }

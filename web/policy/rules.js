@@ -1,6 +1,6 @@
 // The words for a channel's policy.
 import { permits } from './permissions.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /** @typedef {'posting' | 'replying' | 'mentioningEveryone' | 'curating'} Rule */
 /** @typedef {Pick<import('../raftogram.js').Channel, 'policy' | 'permissions' | 'isArchived'>} Ruled */
@@ -30,7 +30,7 @@ export const restrictedRules = (channel) => RULES.filter((rule) => channel?.poli
  */
 export function policyText(channel, rules = restrictedRules(channel)) {
   const keys = rules.join() in SENTENCES ? [rules.join()] : rules;
-  return keys.map((key) => SENTENCES[key][channel.policy?.posterIds.length ? 1 : 0]).join(' ');
+  return sentences(...keys.map((key) => SENTENCES[key][channel.policy?.posterIds.length ? 1 : 0]));
 }
 
 /**

@@ -5,7 +5,7 @@ import { explain } from '../lib/format.js';
 import { memory } from '../lib/memory.js';
 import { tab } from '../store/state.js';
 import { overrides } from '../store/overrides.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 export const HOME_SCREEN = t('For notifications on this device, tap Share, then "Add to Home Screen", and open the chat from there.');
 const NOTES = {
@@ -15,8 +15,8 @@ const NOTES = {
 };
 /** @type {Record<string, string>} */
 const PROBLEMS = {
-  PUSH_DISABLED: t('push is off on this server'),
-  HOST_NOT_ALLOWED: t('this server does not allow this browser\'s push service'),
+  PUSH_DISABLED: t('Push is off on this server.'),
+  HOST_NOT_ALLOWED: t('This server does not allow this browser\'s push service.'),
 };
 
 /** Safari on iOS has notifications only for an app on the Home Screen. An iPad calls itself a Mac. */
@@ -107,8 +107,8 @@ export class Push {
     }).catch((error) => {
       if (wanted !== this.#wanted) return;
       this.#hasFailed = true;
-      const problem = error instanceof DOMException ? t('this browser could not reach its push service') : PROBLEMS[error.reason] ?? explain(error);
-      if (isOn) this.#say(t('Only while a tab is open: {reason}.', { reason: problem }));
+      const problem = error instanceof DOMException ? t('This browser could not reach its push service.') : PROBLEMS[error.reason] ?? explain(error);
+      if (isOn) this.#say(sentences(t('Notifications come only while a tab is open.'), problem));
     });
   }
 
@@ -167,7 +167,7 @@ export class Push {
     const number = this.#tests;
     const text = await this.#client.call('TestPush', { endpoint: this.#endpoint }).then(() => t('A test is on its way.'), (error) => {
       if (error.reason === 'PUSH_NOT_REGISTERED') return t('The push service has ended this subscription. Turn notifications off and on again.');
-      return error.reason === 'RATE_LIMITED' ? t('Wait 10 seconds before the next test.') : t('No test was sent: {reason}.', { reason: PROBLEMS[error.reason] ?? explain(error) });
+      return error.reason === 'RATE_LIMITED' ? t('Wait 10 seconds before the next test.') : sentences(t('No test was sent.'), PROBLEMS[error.reason] ?? explain(error));
     });
     if (this.#endpoint && number === this.#tests) this.#say(text);
   }

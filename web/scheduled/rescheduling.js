@@ -53,7 +53,7 @@ export function edit(scheduler, item) {
   const title = isReminder ? t('Edit the reminder') : t('Edit the scheduled message');
   return askTime(client, { title, submit: t('Save'), unixMs: item.unixMs, label: t('Text'), box, notes }, async (unixMs) => {
     const files = item.files.filter((_, i) => keeps[i].checked);
-    if (box.value.trim() === '' && files.length === 0) throw new Error(t('enter a text'));
+    if (box.value.trim() === '' && files.length === 0) throw new Error(t('Enter a text.'));
     if (box.value === toTyped(stored)) return reschedule(scheduler, item, unixMs, { files });
     const text = outgoing(withEmoji(box.value.trimEnd()), stored);
     if (attention.asksAboutEveryone(channel) && !await isEveryoneAgreed(text, channel?.joinedCount ?? 0, stored)) return false;

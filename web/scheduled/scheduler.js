@@ -85,7 +85,7 @@ export class Scheduler {
   /** @type {(typed: string, unixMs: number, link?: string) => Promise<string>} */
   async #setReminder(typed, unixMs, link = '') {
     const text = wellFormed([outgoing(withEmoji(typed.trim())), link].filter(Boolean).join('\n\n'));
-    if (!text) throw new Error(t('enter what to remind you of'));
+    if (!text) throw new Error(t('Enter what to remind you of.'));
     return await actions.append('remind', { text, unixMs }) ? t('You will be reminded on {date}.', { date: fullText(unixMs) }) : QUEUED;
   }
 

@@ -1,5 +1,5 @@
 // Presets and a custom time, with the result in words.
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 import { make, setText } from '../lib/dom.js';
 import { field } from '../lib/forms.js';
 import { nowMs } from './clock.js';
@@ -97,10 +97,10 @@ export class TimePicker {
     this.#repeat.hidden = Boolean(preset) || instants.length < 2;
     this.#zoneField.hidden = this.#zone.length < 2;
     setText(this.#text, this.#unixMs ? fullText(this.#unixMs, zone) : '');
-    setText(this.#note, [
+    setText(this.#note, sentences(
       this.#problem || t('The time zone is {zone}.', { zone: nameOf(zone) }),
       isSkipped && t('The clocks skip the time that you entered, so it has moved forward.'),
       Math.abs(nowMs() - Date.now()) > WRONG_CLOCK_MS && t('This device’s clock differs from the server’s, which says {time}.', { time: shortText(nowMs(), zone) }),
-    ].filter(Boolean).join(' '));
+    ));
   }
 }

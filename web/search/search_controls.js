@@ -37,7 +37,7 @@ export class SearchControls {
 
   /** @param {string} words empty: shows the last results again */
   open(words) {
-    return whileLoading(withPanel, t('Search for'), ({ SearchPanel }) => {
+    return whileLoading(withPanel, t('Search'), ({ SearchPanel }) => {
       this.panel ??= new SearchPanel(this.#parts);
       this.panel.open(words);
     });

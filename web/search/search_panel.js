@@ -9,6 +9,7 @@ import { SearchResults } from './search_results.js';
 import { wellFormed } from '../lib/text.js';
 import { afterChange } from '../store/effects.js';
 import { numberText, t, tParts } from '../languages/translate.js';
+import { spokenAround } from '../lib/spoken.js';
 
 const QUERY_BYTES_MAX = 1024;
 const EXAMPLE = t('release notes|two words to search for');
@@ -50,7 +51,7 @@ export class SearchPanel {
     this.#panel = new Panel({
       name: 'search',
       kind: 'list',
-      title: [make('span', { class: 'visually-hidden' }, `${t('Search for')} `), ...tParts('“{text}”', { text: this.#title })],
+      title: spokenAround((text) => tParts('Search for {text}', { text }), ...tParts('“{text}”', { text: this.#title })),
       actions: [this.#fold, change],
       content: [this.#body],
       onReturn: () => this.#results?.recheckNow(),

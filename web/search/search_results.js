@@ -6,7 +6,7 @@ import { withEditors } from './search_editors.js';
 import { hitElement } from './search_hit.js';
 import { matchesIn, phrasesOf } from './search_marks.js';
 import { promptly, whenConnected } from '../lib/connection.js';
-import { t, tn } from '../languages/translate.js';
+import { sentences, t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').SearchHit} SearchHit */
 /** @typedef {import('./search_editors.js').Hit} Hit */
@@ -43,7 +43,7 @@ function problemOf(error, query) {
   if (error.reason === 'INVALID_FIELD' && query === '') return t('Add a word to search for.'); // a node of an older release
   if (error.reason === 'SEARCH_DISABLED') return t('Search is switched off on this server. An admin can switch it on.');
   if (error.code === -32601) return t('This server is too old to search.');
-  return ['TIMEOUT', 'CONNECTION_LOST'].includes(error.reason) ? t('The search failed: no answer came.') : t('The search failed: {reason}.', { reason: explain(error) });
+  return ['TIMEOUT', 'CONNECTION_LOST'].includes(error.reason) ? t('The search failed: no answer came.') : sentences(t('The search failed.'), explain(error));
 }
 
 export class SearchResults {
@@ -174,13 +174,12 @@ export class SearchResults {
   #describe() {
     const count = this.#rows.size;
     const hasMore = this.#pageToken !== '';
-    const sentences = [
+    setText(this.#status, sentences(
       count === 0 ? (hasMore || this.#isPartial ? t('No messages found so far.') : t('No messages found.'))
         : hasMore ? tn('The newest {count} message.', 'The newest {count} messages.', count) : tn('{count} message.', '{count} messages.', count),
       this.#isPartial ? t('Some may be missing: the server is still indexing, or the search took too long.') : '',
       hasMore && count >= HITS_MAX ? t('To see older ones, add a word or a date.') : '',
-    ];
-    setText(this.#status, sentences.filter(Boolean).join(' '));
+    ));
     setText(this.#more, t('Show more'));
     this.#more.hidden = !hasMore || count >= HITS_MAX;
   }

@@ -19,7 +19,7 @@ import { nameText } from '../people/names.js';
 import { itemOf } from '../store/overrides.js';
 import { storeOverrides } from '../unread/override_writes.js';
 import { withScheduler } from '../scheduled/scheduled.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('../app.js').Parts} Parts */
 /** @typedef {import('../store/actions.js').Action} Action */
@@ -68,20 +68,20 @@ const changeProfile = (method) => async ({ client, people }, params) => {
 
 /** @type {Record<string, {failure: (args: any) => string, send: Send, rescue?: (parts: Parts, args: any) => unknown}>} An empty failure is not reported. */
 const KINDS = {
-  save: { failure: () => t('Your saved messages were not changed'), send: ({ attention }, { value }, { key }) => attention.prefer(key, value) },
-  theme: { failure: () => t('The theme was not stored'), send: ({ attention }, { theme }) => attention.prefer('web.theme', theme) },
-  marks: { failure: () => t('The setting for Slack’s marks was not stored'), send: ({ attention }, { marks }) => attention.prefer('web.marks', marks) },
-  arrange: { failure: () => t('Your sidebar was not changed'), send: ({ sidebar }, steps) => sidebar.arranger.store(steps) },
+  save: { failure: () => t('Your saved messages were not changed.'), send: ({ attention }, { value }, { key }) => attention.prefer(key, value) },
+  theme: { failure: () => t('The theme was not stored.'), send: ({ attention }, { theme }) => attention.prefer('web.theme', theme) },
+  marks: { failure: () => t('The setting for Slack’s marks was not stored.'), send: ({ attention }, { marks }) => attention.prefer('web.marks', marks) },
+  arrange: { failure: () => t('Your sidebar was not changed.'), send: ({ sidebar }, steps) => sidebar.arranger.store(steps) },
   listed: {
-    failure: ({ isListed }) => (isListed ? t('You have not joined the channel') : t('You have not left the conversation')),
+    failure: ({ isListed }) => (isListed ? t('You have not joined the channel.') : t('You have not left the conversation.')),
     send: (parts, args, action) => (args.isForGood ? leaveForGood : setListed)(parts, args, action),
   },
-  topic: { failure: ({ topic }) => (topic ? t('The topic “{topic}” was not set', { topic }) : t('The topic was not removed')), send: setTopic },
-  members: { failure: ({ userIds, isAdded }) => (isAdded ? t('Nobody was added to the channel') : t('{name} was not removed', { name: nameText(userIds[0]) })), send: changeMembers },
-  name: { failure: () => t('Your name was not changed'), send: changeProfile('SetProfile') },
-  picture: { failure: () => t('Your picture was not changed'), send: changeProfile('SetAvatar') },
+  topic: { failure: ({ topic }) => (topic ? t('The topic “{topic}” was not set.', { topic }) : t('The topic was not removed.')), send: setTopic },
+  members: { failure: ({ userIds, isAdded }) => (isAdded ? t('Nobody was added to the channel.') : t('{name} was not removed.', { name: nameText(userIds[0]) })), send: changeMembers },
+  name: { failure: () => t('Your name was not changed.'), send: changeProfile('SetProfile') },
+  picture: { failure: () => t('Your picture was not changed.'), send: changeProfile('SetAvatar') },
   notifications: {
-    failure: () => t('Your notification settings were not changed'),
+    failure: () => t('Your notification settings were not changed.'),
     async send({ client }, change) {
       const settings = withChange(await loadSettings(client, CALL_OPTIONS), change);
       await client.call('SetNotifications', { settings }, CALL_OPTIONS);
@@ -89,18 +89,18 @@ const KINDS = {
     },
   },
   level: {
-    failure: () => t('A conversation’s notifications were not changed'),
+    failure: () => t('A conversation’s notifications were not changed.'),
     send: ({ attention }, { channelId, level }) => attention.keepSettings(channelId, { level }).then(() => slices.levels.set(channelId, level)),
   },
   pin: {
-    failure: ({ isPinned }) => (isPinned ? t('The message was not pinned') : t('The message was not unpinned')),
+    failure: ({ isPinned }) => (isPinned ? t('The message was not pinned.') : t('The message was not unpinned.')),
     async send({ client, attention }, pin) {
       await client.call('SetPinned', pin, CALL_OPTIONS);
       if (pin.channelId === place.channelId) await attention.listPins().catch(() => {});
     },
   },
   follow: {
-    failure: ({ isFollowed }) => (isFollowed ? t('You are not following the thread') : t('You are still following the thread')),
+    failure: ({ isFollowed }) => (isFollowed ? t('You are not following the thread.') : t('You are still following the thread.')),
     send: ({ client, attention }, args) => client.call('FollowThread', args, CALL_OPTIONS).then(() => attention.threadChanged(args.channelId, args.rootSequence)),
   },
   read: {
@@ -110,17 +110,17 @@ const KINDS = {
       if (isDeferred && mark.rootSequence) attention.threadChanged(mark.channelId, mark.rootSequence);
     },
   },
-  overrides: { failure: () => t('What you marked as read or unread was not stored'), send: storeOverrides },
+  overrides: { failure: () => t('What you marked as read or unread was not stored.'), send: storeOverrides },
   remind: {
-    failure: () => t('A reminder was not set, and is now among your drafts'),
+    failure: () => t('A reminder was not set, and is now among your drafts.'),
     rescue: ({ composer, channels }, { text }) => composer.receive({ channelId: directIdOf(channels, []), text: `/remind ${text}` }), // not translated: typed syntax
     async send(_, __, action) {
-      if (await withScheduler((scheduler) => scheduler.sendReminder(action), true) === false) throw new Error(t('the app needs a reload'));
+      if (await withScheduler((scheduler) => scheduler.sendReminder(action), true) === false) throw new Error(t('The app needs a reload.'));
     },
   },
-  readInbox: { failure: () => t('The inbox was not marked as read'), send: readKnownInbox },
+  readInbox: { failure: () => t('The inbox was not marked as read.'), send: readKnownInbox },
   status: {
-    failure: () => t('Your status was not changed'),
+    failure: () => t('Your status was not changed.'),
     async send({ client, people }, status, { isDeferred }) {
       const hasEnded = isDeferred && Number(status.untilUnixMs) > 0 && Number(status.untilUnixMs) <= Date.now();
       directory.learn([(await client.call('SetStatus', hasEnded ? {} : status, CALL_OPTIONS)).user]);
@@ -178,7 +178,7 @@ export function startActions(parts) {
     onRefused({ kind, args }, error) {
       KINDS[kind]?.rescue?.(parts, args);
       const failure = KINDS[kind]?.failure(args);
-      if (failure) sidebar.tell([...refusals.add(t('{failure}: {reason}.', { failure, reason: explain(error) }))].join(' '));
+      if (failure) sidebar.tell(sentences(...refusals.add(sentences(failure, explain(error)))));
     },
   });
   watch(() => [canSend(), memory.subject], () => actions.resume());

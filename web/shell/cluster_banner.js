@@ -3,7 +3,7 @@ import { make, part, setText } from '../lib/dom.js';
 import { memory } from '../lib/memory.js';
 import { follow } from '../store/effects.js';
 import { tab } from '../store/state.js';
-import { t, tParts, tn, tnParts } from '../languages/translate.js';
+import { sentences, t, tParts, tn, tnParts } from '../languages/translate.js';
 
 const BUTTONS = ['cluster-button', 'cluster-chip'];
 /** @type {Record<string, string>} */
@@ -30,12 +30,12 @@ function showSign({ health, login }) {
 export function showBanner({ outbox, timeline }) {
   const text = BANNERS[tab.connection.shown];
   const count = outbox.waitingCount;
-  const waiting = count === 0 ? '' : ` ${tn('{count} message waits.', '{count} messages wait.', count)}`;
+  const waiting = count > 0 && tn('{count} message waits.', '{count} messages wait.', count);
   // Kept messages are read while the banner comes and goes, so they stay where they are.
   const region = timeline.visit && part('banner').hidden === Boolean(text) ? part('timeline') : null;
   const offset = region ? region.scrollTop - region.getBoundingClientRect().top : 0;
   part('banner').hidden = !text || tab.isLocked;
-  setText(part('banner-text'), part('banner').hidden ? '' : text + waiting);
+  setText(part('banner-text'), part('banner').hidden ? '' : sentences(text, waiting));
   part('banner-button').hidden = tab.connection.shown !== 'lost';
   if (region) region.scrollTop = offset + region.getBoundingClientRect().top;
 }

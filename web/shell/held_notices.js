@@ -10,7 +10,7 @@ import { EXPECTED_MS, LABELS, holdCalls } from '../lib/held_calls.js';
 import { memory } from '../lib/memory.js';
 import { watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /** @typedef {{id: string, method?: string, label: string, isSent?: boolean}} Note all that is stored of a call; `label` is for other releases */
 
@@ -25,7 +25,7 @@ const tabs = new BroadcastChannel('raftogram.held');
 /** @type {() => Note[]} */
 const notes = () => memory.heldCalls;
 /** @type {(label: string, sentence: string) => string} */
-const about = (label, sentence) => t('{label} – {sentence}|a heading such as “Creating a channel”, and a sentence about it', { label, sentence });
+const about = (label, sentence) => `${label} – ${sentence}`;
 
 /**
  * Modal, so that the form below is still there for the result. The calls of one form share it.
@@ -68,7 +68,7 @@ function notify({ method, label, isOfBot, isAnonymous, cancel }) {
     async reconfirm(warning) {
       if (Date.now() - agreed.atMs < EXPECTED_MS && agreed.dialogs.every((dialog) => dialog.matches(':modal'))) return false;
       hide();
-      if (!await confirmed({ title: t('Do you still want this?'), text: `${about(label, t('It had to wait for the connection.'))} ${warning}`, action: t('Continue') })) cancel();
+      if (!await confirmed({ title: t('Do you still want this?'), text: sentences(about(label, t('It had to wait for the connection.')), warning), action: t('Continue') })) cancel();
       agreed = { atMs: Date.now(), dialogs: [] };
       return true;
     },
@@ -80,7 +80,7 @@ function notify({ method, label, isOfBot, isAnonymous, cancel }) {
     end(error) {
       own.delete(id);
       store();
-      if (isOfBot && element && error && error.reason !== 'CANCELLED') alertWith(about(label, t('That did not work: {reason}.', { reason: explain(error) }))); // the user may be elsewhere by now
+      if (isOfBot && element && error && error.reason !== 'CANCELLED') alertWith(about(label, sentences(t('That did not work.'), explain(error)))); // the user may be elsewhere by now
     },
   };
 }

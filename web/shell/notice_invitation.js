@@ -7,7 +7,7 @@ import { isSharedComputer } from '../offline/lease.js';
 import { HOME_SCREEN, needsHomeScreen } from '../push/push.js';
 import { watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /** @param {import('../app.js').Parts} parts */
 function invite({ noticeSettings, sidebar }) {
@@ -19,7 +19,7 @@ function invite({ noticeSettings, sidebar }) {
     dismiss();
     await noticeSettings.turn(true);
     if (Notification.permission === 'denied') sidebar.tell(BLOCKED);
-    if (areNoticesOn()) watch((first) => first || tab.pushNote, (note) => sidebar.tell(`${t('Notifications are on.')} ${note}`), '');
+    if (areNoticesOn()) watch((first) => first || tab.pushNote, (note) => sidebar.tell(sentences(t('Notifications are on.'), note)), '');
   }, 'text-button');
   const close = button('', dismiss, 'icon-button');
   close.setAttribute('aria-label', t('No, thanks'));

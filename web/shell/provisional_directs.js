@@ -5,7 +5,7 @@ import { isProvisional, realChannel } from '../people/new_directs.js';
 import { isTransient } from '../store/actions.js';
 import { watch } from '../store/effects.js';
 import { place, tab } from '../store/state.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('../app.js').Parts} Parts */
 
@@ -39,7 +39,7 @@ export function startProvisional(parts) {
       tried.add(channelId);
       openProvisional(parts, channelId).catch((error) => {
         if (isTransient(error)) tried.delete(channelId);
-        else if (outbox.entriesIn(channelId).length === 0) composer.tell({ channelId, thread: 0 }, t('The conversation was not started: {reason}.', { reason: error.message }));
+        else if (outbox.entriesIn(channelId).length === 0) composer.tell({ channelId, thread: 0 }, sentences(t('The conversation was not started.'), explain(error)));
       });
     }
   });

@@ -8,7 +8,7 @@ import { directory } from '../people/directory.js';
 import { nameText } from '../people/names.js';
 import { actions } from '../store/actions.js';
 import { session, tab } from '../store/state.js';
-import { language, t } from '../languages/translate.js';
+import { language, sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('./action_kinds.js').Send} Send */
 /** @typedef {import('../raftogram.js').Client} Client */
@@ -31,13 +31,13 @@ async function changedSince(client, channelId, after) {
     if (!hasMore) return changed;
     afterSequence = messages.at(-1)?.sequence ?? afterSequence;
   }
-  throw new Error(t('too much has happened in the channel meanwhile'));
+  throw new Error(t('Too much has happened in the channel meanwhile.'));
 }
 
 /** @type {Send} */
 export async function setTopic({ client, details }, { channelId, topic, before }, action) {
   const now = await read(client, channelId);
-  if (isLate(action) && now && ![before, topic].includes(now.topic)) throw new Error(t('somebody has set another one meanwhile'));
+  if (isLate(action) && now && ![before, topic].includes(now.topic)) throw new Error(t('Somebody has set another one meanwhile.'));
   return details.changed((await client.call('SetTopic', { channelId, topic }, UNHELD)).channel);
 }
 
@@ -57,12 +57,12 @@ async function reconfirm({ id, atMs, args: { userIds, isAdded } }, channelName) 
   const isAgreed = !isUnseen() && await confirmed({
     title: t('Do you still want this?'),
     quote: isAdded ? t('Add {names} to {channel}', { names, channel }) : t('Remove {names} from {channel}', { names, channel }),
-    text: `${t('It had to wait for the connection.')} ${MEMBERS_WARNING}`,
+    text: sentences(t('It had to wait for the connection.'), MEMBERS_WARNING),
     action: isAdded ? t('Add') : t('Remove'),
   }, asking.signal);
   const isWithdrawn = asking.signal.aborted || isUnseen();
   asking.abort();
-  if (!isAgreed) throw Object.assign(new Error(t('you have cancelled it')), isWithdrawn && { code: Status.UNAVAILABLE });
+  if (!isAgreed) throw Object.assign(new Error(t('You have cancelled it.')), isWithdrawn && { code: Status.UNAVAILABLE });
   agreed = { id, atMs: Date.now() };
 }
 
@@ -75,9 +75,9 @@ export async function changeMembers({ client, details }, { channelId, userIds, i
   for (const userId of userIds) {
     if (changed.get(userId) === !isAdded) {
       const name = nameText(userId);
-      throw new Error(isAdded ? t('{name} has left or been removed meanwhile', { name }) : t('{name} has been added again meanwhile', { name }));
+      throw new Error(isAdded ? t('{name} has left or been removed meanwhile.', { name }) : t('{name} has been added again meanwhile.', { name }));
     }
-    if (isAdded && isGuest(userId) && !guestIds.includes(userId)) throw new Error(t('{name} is a guest now', { name: nameText(userId) }));
+    if (isAdded && isGuest(userId) && !guestIds.includes(userId)) throw new Error(t('{name} is a guest now.', { name: nameText(userId) }));
   }
   if (isAdded) return details.changed((await client.call('AddChannelMembers', { channelId, userIds }, UNHELD)).channel);
   await client.call('RemoveChannelMember', { channelId, userId: userIds[0] }, UNHELD);
@@ -90,7 +90,7 @@ export async function leaveForGood({ client, channels, outbox }, { channelId, me
   if (isLate(action) && outbox.entriesIn(channelId).some(({ state, isHeld }) => state === 'sending' && !isHeld)) {
     throw Object.assign(new Error('its messages go first'), { code: Status.UNAVAILABLE }); // not translated: never shown
   }
-  if (now?.isPrivate && now.memberCount === 1 && memberCount > 1) throw new Error(t('you are its last member now, so it would be deleted'));
+  if (now?.isPrivate && now.memberCount === 1 && memberCount > 1) throw new Error(t('You are its last member now, so it would be deleted.'));
   await client.call('RemoveChannelMember', { channelId }, UNHELD).catch((error) => {
     if (error.reason !== 'CHANNEL_NOT_FOUND' && (now || error.reason !== 'FORBIDDEN')) throw error;
   });

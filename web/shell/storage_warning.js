@@ -2,7 +2,7 @@
 // asks before it closes the page.
 import { part, setText } from '../lib/dom.js';
 import { memory } from '../lib/memory.js';
-import { t, tn } from '../languages/translate.js';
+import { sentences, t, tn } from '../languages/translate.js';
 
 /** @param {import('../app.js').Parts} parts */
 export function showStorageWarning({ outbox }) {
@@ -14,7 +14,7 @@ export function showStorageWarning({ outbox }) {
   if (warning) notes.push(warning);
   if (outbox.isFull) notes.push(t('More messages wait to be sent than can be kept: no other is taken until some are sent or discarded.'));
   part('keeping').hidden = notes.length === 0;
-  setText(part('keeping'), notes.join(' '));
+  setText(part('keeping'), sentences(...notes));
   if (warning) window.addEventListener('beforeunload', askBeforeLeaving);
   else window.removeEventListener('beforeunload', askBeforeLeaving);
 }

@@ -62,7 +62,7 @@ export class Actions {
     const action = { id: newClientMessageId(), kind, key, args, clusterId: storage.clusterId, atMs: Date.now(), isDeferred: !canSend() };
     const slot = slotOf(action);
     const others = storage.actions.filter((other) => slotOf(other) !== slot);
-    if (others.length >= ACTIONS_MAX) throw new Error(t('too many changes are waiting for a connection'));
+    if (others.length >= ACTIONS_MAX) throw new Error(t('Too many changes are waiting for a connection.'));
     storage.actions = [...others, { ...action, isDeferred: true }];
     this.#pending.delete(slot);
     this.#pending.set(slot, action);
@@ -110,7 +110,7 @@ export class Actions {
     const { storage, send, onTaken } = this.#host;
     if (action.isDeferred && !storage.actions.some(({ id }) => id === action.id)) return onTaken();
     if (action.clusterId !== storage.clusterId) throw Object.assign(new Error('another cluster'), { reason: 'CLUSTER_CHANGED' }); // not translated: shown by its reason
-    if (Date.now() - action.atMs > AGE_MAX_MS) throw new Error(t('it has waited for more than 30 days'));
+    if (Date.now() - action.atMs > AGE_MAX_MS) throw new Error(t('It has waited for more than 30 days.'));
     return send(action);
   }
 

@@ -2,7 +2,7 @@
 import { confirmed } from '../lib/confirm.js';
 import { isTooOld, throwForManager } from '../lib/errors.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {{channelId: string, label: string}} Labelled `label` is the name as it stands in a sentence */
@@ -26,7 +26,7 @@ const remove = (client, method, request) => client.call(method, request, CALL_OP
  * @returns {Promise<'deleted' | 'missing' | ''>} empty if the user declines
  */
 export async function deleteForGood(client, { channelId, label }, { why = '', onlyFromTrash } = {}) {
-  const text = `${why} ${t('It goes with all its messages, files and webhooks, for everybody. Nothing of it comes back.')}`.trim();
+  const text = sentences(why, t('It goes with all its messages, files and webhooks, for everybody. Nothing of it comes back.'));
   if (!await confirmed({ title: t('Delete {channel} permanently?', { channel: label }), text, action: t('Delete permanently') })) return '';
   return await remove(client, 'DeleteChannel', { channelId, onlyFromTrash }) ? 'deleted' : 'missing';
 }

@@ -3,7 +3,7 @@ import { explain } from '../lib/errors.js';
 import { onDemand } from '../lib/on_demand.js';
 import { labelOf } from '../people/channel_names.js';
 import { deleteForGood, restoreChannel, trashChannel } from './trash.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 /**
@@ -40,7 +40,7 @@ export class TrashControls {
     const channel = { channelId, label: labelOf({ name: channels.nameOf(channelId), isPrivate }) };
     if (!conversations.allows('trash', channelId)) return await deleteForGood(client, channel) !== '';
     const outcome = await trashChannel(client, channel);
-    const undo = () => this.restore(channelId).catch((error) => tell(t('It was not restored: {reason}.', { reason: explain(error) }), undo));
+    const undo = () => this.restore(channelId).catch((error) => tell(sentences(t('The channel was not restored.'), explain(error)), undo));
     if (outcome === 'trashed') tell(isPrivate ? t('The channel is in the trash.') : t('{channel} is in the trash.', { channel: channel.label }), undo);
     return outcome !== '';
   }

@@ -1,5 +1,5 @@
 // "Mark all as read": the question, and the undo. The cluster's marks move at once, so the undo consists of overrides.
-import { t, tn } from '../languages/translate.js';
+import { sentences, t, tn } from '../languages/translate.js';
 import { confirmed } from '../lib/confirm.js';
 import { part } from '../lib/dom.js';
 import { memory } from '../lib/memory.js';
@@ -37,13 +37,13 @@ export const markOf = (place) => ({ sequence: place[0].sequence, count: place.le
 /** @param {Parts['channels']} channels */
 function question({ unread, totals }) {
   const count = unread.reduce((sum, counts) => sum + counts.unread, 0);
-  return [
+  return sentences(
     unread.length > 0 && tn('This clears {count} unread message.', 'This clears {count} unread messages.', count),
     unread.length > 0 && tn('It affects {count} conversation.', 'It affects {count} conversations.', unread.length),
     totals.inbox > 99 ? t('Over 99 messages in your inbox will no longer be new.')
       : totals.inbox > 0 && tn('{count} message in your inbox will no longer be new.', '{count} messages in your inbox will no longer be new.', totals.inbox),
     t('You can undo it afterwards.'),
-  ].filter(Boolean).join(' ');
+  );
 }
 
 /**
@@ -89,11 +89,11 @@ export async function askToReadAll(parts) {
   overrides.change(entries.filter(([, field]) => field[0] === 'u').map(([channelId, field]) => [channelId, field, null]));
   channels.readAll(unread);
   const newestMs = known && (known.items[0]?.unixMs ?? 0);
-  if (hasInbox) attention.attempt(t('The inbox was not marked as read'), () => actions.submit('readInbox', '', { untilMs, ends, newestMs }));
+  if (hasInbox) attention.attempt(t('The inbox was not marked as read.'), () => actions.submit('readInbox', '', { untilMs, ends, newestMs }));
   sidebar.tell(t('Everything is marked as read.'), () => {
     sidebar.tell('');
     const isWaiting = actions.get('readInbox', '') && cleared.length === overridden.length;
-    if (isWaiting) attention.attempt(t('That was not undone'), () => actions.submit('readInbox', '', { untilMs: 0, ends: [], newestMs: 0 }));
+    if (isWaiting) attention.attempt(t('That was not undone.'), () => actions.submit('readInbox', '', { untilMs: 0, ends: [], newestMs: 0 }));
     restore(parts, marks, cleared, known?.isWhole ? untilMs : 0, entries);
   });
   part('sidebar-undo').focus();

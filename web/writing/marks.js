@@ -21,7 +21,7 @@ export function startMarks({ attention }) {
   follow(() => button.setAttribute('aria-pressed', String(hasSlackMarks())));
   button.addEventListener('click', () => {
     const marks = hasSlackMarks() ? 'markdown' : 'slack';
-    if (attention.isOn) attention.attempt(t('The setting was not stored'), () => actions.submit('marks', '', { marks }));
+    if (attention.isOn) attention.attempt(t('The setting was not stored.'), () => actions.submit('marks', '', { marks }));
     else memory.marks = marks;
   });
   // See askForMarks() in first_visit.js.

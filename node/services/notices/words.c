@@ -192,14 +192,10 @@ void notice_append_channel(const struct notice_writer *writer, const struct chan
     const struct bytes name =
         bytes_of_text(channel->name[0] != '\0' ? channel->name : channel_plain_id(channel));
     if (channel_is_private(channel) && !is_ordinary(name)) {
-        struct buf quoted = {0};
-        buf_append_text(&quoted, OPENING_QUOTE);
-        append_name(&quoted, name);
-        buf_append_text(&quoted, CLOSING_QUOTE);
-        TRANSLATE(out, writer->language, N_("the private channel {name}"), "name",
-                  buf_text(&quoted));
-        out->failed |= buf_failed(&quoted);
-        buf_finish(&quoted);
+        buf_append_text(out, OPENING_QUOTE);
+        append_name(out, name);
+        buf_printf(out, CLOSING_QUOTE " (%s)",
+                   language_text(writer->language, N_("private channel")));
     } else {
         buf_append_text(out, channel_is_private(channel) ? "" : "#");
         append_name(out, name);

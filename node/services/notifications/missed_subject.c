@@ -25,21 +25,59 @@ static size_t count_authors(const struct missed_digest *digest)
     return count;
 }
 
-static void append_most_important(const struct notice_writer *writer,
-                                  const struct missed_digest *digest, struct buf *out)
+/* What the most important message is, if its author is the only one, and if others wrote too. */
+struct summary {
+    const char *alone;
+    const char *with_others[2];
+};
+
+static const struct summary of_rank[] = {
+    [MISSED_DIRECT] = {N_("{name} sent you a direct message"),
+                       {NN_("{name} sent you a direct message, and {count} other wrote",
+                            "{name} sent you a direct message, and {count} others wrote")}},
+    [MISSED_MENTION] = {N_("{name} mentioned you in {channel}"),
+                        {NN_("{name} mentioned you in {channel}, and {count} other wrote",
+                             "{name} mentioned you in {channel}, and {count} others wrote")}},
+    [MISSED_EVERYONE] = {N_("{name} mentioned everyone in {channel}"),
+                         {NN_("{name} mentioned everyone in {channel}, and {count} other wrote",
+                              "{name} mentioned everyone in {channel}, and {count} others wrote")}},
+    [MISSED_REPLY] = {N_("{name} replied in {channel}"),
+                      {NN_("{name} replied in {channel}, and {count} other wrote",
+                           "{name} replied in {channel}, and {count} others wrote")}},
+    [MISSED_OTHER] = {N_("{name} wrote in {channel}"),
+                      {NN_("{name} wrote in {channel}, and {count} other wrote",
+                           "{name} wrote in {channel}, and {count} others wrote")}},
+};
+static const struct summary of_directs = {
+    N_("{name} sent you direct messages"),
+    {NN_("{name} sent you direct messages, and {count} other wrote",
+         "{name} sent you direct messages, and {count} others wrote")}};
+static const struct summary of_reminder = {N_("You have a reminder"),
+                                           {NN_("You have a reminder, and {count} other wrote",
+                                                "You have a reminder, and {count} others wrote")}};
+static const struct summary of_reminders = {N_("You have reminders"),
+                                            {NN_("You have reminders, and {count} other wrote",
+                                                 "You have reminders, and {count} others wrote")}};
+
+static const struct summary *summary_of(const struct missed_digest *digest,
+                                        const struct missed_message *top)
 {
-    const struct missed_message *top = digest->messages;
-    while (top->rank != top->section.rank) {
-        top++;
-    }
     size_t count = 0;
     for (size_t i = 0; i < digest->count; i++) {
         count += digest->messages[i].rank == top->rank && is_same_author(&digest->messages[i], top);
     }
     if (message_is_reminder(top->content.original)) {
-        TRANSLATE(out, writer->language,
-                  count == 1 ? N_("You have a reminder") : N_("You have reminders"));
-        return;
+        return count == 1 ? &of_reminder : &of_reminders;
+    }
+    return top->rank == MISSED_DIRECT && count > 1 ? &of_directs : &of_rank[top->rank];
+}
+
+static void append_summary(const struct notice_writer *writer, const struct missed_digest *digest,
+                           const char *site, struct buf *out)
+{
+    const struct missed_message *top = digest->messages;
+    while (top->rank != top->section.rank) {
+        top++;
     }
     struct buf author = {0};
     struct buf channel = {0};
@@ -47,37 +85,20 @@ static void append_most_important(const struct notice_writer *writer,
     if (top->rank != MISSED_DIRECT) {
         notice_append_channel(writer, &digest->channels[top->channel].info, &channel);
     }
-    const char *const texts[] = {
-        [MISSED_DIRECT] = count == 1 ? N_("{name} sent you a direct message")
-                                     : N_("{name} sent you direct messages"),
-        [MISSED_MENTION] = N_("{name} mentioned you in {channel}"),
-        [MISSED_EVERYONE] = N_("{name} mentioned everyone in {channel}"),
-        [MISSED_REPLY] = N_("{name} replied in {channel}"),
-        [MISSED_OTHER] = N_("{name} wrote in {channel}"),
-    };
-    TRANSLATE(out, writer->language, texts[top->rank], "name", buf_text(&author), "channel",
-              buf_text(&channel));
+    const struct summary *summary = summary_of(digest, top);
+    const size_t others = count_authors(digest) - 1;
+    if (others == 0) {
+        TRANSLATE(out, writer->language, summary->alone, "name", buf_text(&author), "channel",
+                  buf_text(&channel));
+    } else {
+        TRANSLATE_PLURAL(out, writer->language, others, summary->with_others[0],
+                         summary->with_others[1], "name", buf_text(&author), "channel",
+                         buf_text(&channel));
+    }
+    buf_printf(out, " [%s]", site);
     out->failed |= buf_failed(&author) || buf_failed(&channel);
     buf_finish(&author);
     buf_finish(&channel);
-}
-
-static void append_summary(const struct notice_writer *writer, const struct missed_digest *digest,
-                           const char *site, struct buf *out)
-{
-    const size_t others = count_authors(digest) - 1;
-    struct buf sentence = {0};
-    append_most_important(writer, digest, &sentence);
-    if (others == 0) {
-        buf_printf(out, "%s [%s]", buf_text(&sentence), site);
-    } else {
-        TRANSLATE_PLURAL(out, writer->language, others,
-                         NN_("{sentence}, and {count} other wrote [{site}]",
-                             "{sentence}, and {count} others wrote [{site}]"),
-                         "sentence", buf_text(&sentence), "site", site);
-    }
-    out->failed |= buf_failed(&sentence);
-    buf_finish(&sentence);
 }
 
 void missed_subject_append(const struct notice_writer *writer, const struct missed_digest *digest,

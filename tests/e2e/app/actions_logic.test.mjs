@@ -42,7 +42,7 @@ test('another cluster, old age and a quota are reported, and hold up nothing', a
   tab.storage.actions[1].atMs = 0;
   tab.errors.push({ code: 8, reason: 'TOO_MANY_PINS' });
   await tab.connect();
-  assert.deepEqual([tab.refused, tab.sent], [['CLUSTER_CHANGED', 'it has waited for more than 30 days', 'TOO_MANY_PINS'], ['d']]);
+  assert.deepEqual([tab.refused, tab.sent], [['CLUSTER_CHANGED', 'It has waited for more than 30 days.', 'TOO_MANY_PINS'], ['d']]);
 });
 
 test('an action that times out is deferred and repeated', async (t) => {

@@ -208,7 +208,7 @@ test('history that cannot be read says why, and is read again only when asked fo
   fill('general', 60);
   cluster.damaged = new Set(['node1', 'node2', 'node3']);
   const page = await person(0);
-  await page.getByText('The messages could not be loaded: the server’s copy of it is damaged. Tell an admin.').waitFor();
+  await page.getByText('The messages could not be loaded. The server’s copy of it is damaged. Tell an admin.').waitFor();
   assert.equal(await page.locator('#timeline-edge').textContent(), '');
   cluster.damaged.clear();
   await page.getByRole('button', { name: 'Retry' }).click();
@@ -226,7 +226,7 @@ test('an earlier page that cannot be read says so above the messages, and Retry 
     await upwards();
     return page.locator('#timeline-error').isVisible();
   });
-  await page.getByText('The messages could not be loaded: the server did not accept it.').waitFor();
+  await page.getByText('The messages could not be loaded. The server did not accept it.').waitFor();
   assert.equal(await page.locator('#timeline-edge').textContent(), '');
   const asked = cluster.reads;
   await upwards();
@@ -252,8 +252,8 @@ test('the way to the latest messages says so when they cannot be read, and Retry
   });
   cluster.refuseReads = { code: 13, reason: 'BROKEN' };
   await page.locator('#jump-button').click();
-  await page.getByText('The messages could not be loaded: something went wrong.').waitFor();
-  assert.equal(await page.getByText('The messages could not be loaded: something went wrong.').evaluate((element) => {
+  await page.getByText('The messages could not be loaded. Something went wrong.').waitFor();
+  assert.equal(await page.getByText('The messages could not be loaded. Something went wrong.').evaluate((element) => {
     const { top, bottom } = document.querySelector('#timeline').getBoundingClientRect();
     const box = element.getBoundingClientRect();
     return box.top >= top && box.bottom <= bottom;
@@ -376,9 +376,9 @@ test('a send that fails says so, and can be retried after a reload', async () =>
   await waitForLeader(page);
   cluster.refuseSends = { code: 8, reason: 'DISK_FULL' };
   await say(page, 'important');
-  await page.getByText('Not sent: the server has run out of storage. Tell an admin.').waitFor();
+  await page.getByText('Not sent. The server has run out of storage. Tell an admin.').waitFor();
   await page.reload();
-  await page.getByText('Not sent: the server has run out of storage. Tell an admin.').waitFor();
+  await page.getByText('Not sent. The server has run out of storage. Tell an admin.').waitFor();
   cluster.refuseSends = null;
   await page.getByRole('button', { name: 'Retry' }).click();
   await waitForText(page, 'important');
@@ -445,7 +445,7 @@ test('what waited for a cluster that is another one now is kept, told, and not s
   for (const node of cluster.nodes) for (const socket of node.sockets) socket.terminate();
   await page.getByText('These were not sent: 1 message in #beta, 2 messages in #general.').waitFor();
   await waitForText(page, 'fresh 2');
-  const notes = page.locator('#outbox').getByText('Not sent: the chat was restored from a backup, or set up anew.');
+  const notes = page.locator('#outbox').getByText('Not sent. The chat was restored from a backup, or set up anew.');
   await notes.nth(1).waitFor();
   assert.deepEqual(await page.locator('#outbox .text').allTextContents(),
     ['first for the old general', 'second for the old general']);
@@ -476,7 +476,7 @@ test('a tab that was away while another found the new cluster keeps what it had 
   await waitForLeader(other);
   await other.close();
   await page.goto(address);
-  await page.getByText('Not sent: the chat was restored from a backup, or set up anew.').waitFor();
+  await page.getByText('Not sent. The chat was restored from a backup, or set up anew.').waitFor();
   assert.equal(cluster.sends, 0);
 });
 

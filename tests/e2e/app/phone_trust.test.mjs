@@ -196,7 +196,7 @@ test('a conversation that is started without a connection gets its first message
   assert.equal(await page.locator('#sidebar a', { hasText: 'bob, cat' }).count(), 1);
   await shot(page, 'tunnel-list');
   await page.click('#sidebar a:has-text("dan")');
-  await see(page, '#outbox', /are you there[^]*Not sent: /);
+  await see(page, '#outbox', /are you there[^]*Not sent\. /);
   await shot(page, 'tunnel-refused');
   await scene.root.call('SetGuest', { userId: 'ann', isGuest: false }, RETRY);
   await press(page, 'Retry', '#outbox');
@@ -268,7 +268,7 @@ test('any other call waits visibly, can be cancelled, runs once, and is reported
   await see(page, '#held-dialog', 'Creating a channel');
   await shot(page, 'tunnel-held');
   await press(page, 'Cancel', '#held-dialog');
-  await see(page, 'dialog[open]', 'It was not created: it was cancelled');
+  await see(page, 'dialog[open]', 'The channel was not created. It was cancelled');
   await page.fill('#channel-name', 'bridge');
   await page.click('#channel-submit');
   await page.clock.fastForward(120000);

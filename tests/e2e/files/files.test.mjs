@@ -143,7 +143,7 @@ test('an upload shows its progress, can be cancelled and retried, and its errors
   await row('stored', 'notes.txt').waitFor();
 
   await give('drop', Array.from({ length: 10 }, (_, i) => [`${i}.txt`, 'text/plain', 'x']));
-  await page.locator('#upload-note', { hasText: '9.txt was not added: a message can have 10 files' }).waitFor();
+  await page.locator('#upload-note', { hasText: '9.txt was not added. A message can have 10 files' }).waitFor();
   await page.keyboard.press('Enter');
   await until('the message', async () => (await newest('general')).files.length === 10);
 });

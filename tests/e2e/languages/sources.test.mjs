@@ -9,7 +9,10 @@ const WEB = new URL('../../../web/', import.meta.url);
 const inSources = (pattern, find) => readdirSync(WEB, { recursive: true }).filter((file) => pattern.test(file))
   .flatMap((file) => find(readFileSync(new URL(file, WEB), 'utf8')).map((line) => `web/${file}:${line}`));
 
-test('no visible text bypasses the catalog', () => {
+test('no visible text bypasses the catalog, and none is glued from parts', () => {
+  for (const source of ["new Error(t('it is full'))", "t('Not sent: {why}', { why: explain(error) })", "`${t('It failed.')} ${more}`"]) {
+    assert.equal(findUntranslated(source).length, 1, source);
+  }
   for (const source of ["make('p', {}, 'or')", "f('Not sent')", 'f(`${n} files`)', "t('a' + b)", "t('Hi {name}', { who })", 'n.toLocaleString()']) {
     assert.notDeepEqual(findUntranslated(source), [], source);
   }

@@ -42,6 +42,16 @@ function problemOfCall({ arguments: all }, count) {
   return odd.length > 0 ? `the text and its values differ in ${odd.join(', ')}` : '';
 }
 
+const isSentence = ({ callee, arguments: all }) => /^(explain|describe)/.test(callee?.name) || (TEXTS_OF.has(callee?.name) && /[.?!…](\||$)/.test(all[0].value));
+
+/** A sentence stands alone, or beside others in sentences(), which knows how a language separates them. */
+function problemOfGlue(node) {
+  if (node.type === 'NewExpression' && TEXTS_OF.has(node.arguments[0]?.callee?.name) && !isSentence(node.arguments[0])) return 'an error must be a whole sentence';
+  if (TEXTS_OF.has(node.callee?.name) && node.arguments.at(-1).properties?.some(({ value }) => value && isSentence(value))) return 'a sentence is no placeholder';
+  const isSpaced = node.type === 'TemplateLiteral' && node.quasis.some(({ value }) => value.raw === ' ');
+  return isSpaced && node.expressions.some(isSentence) ? 'join sentences with sentences()' : '';
+}
+
 function problemOfLocale({ callee, arguments: [first] }) {
   const takesLocale = /^(toLocale(Date|Time)?String|(DateTime|Number|List|RelativeTime)Format)$/.test(nameOf(callee));
   return takesLocale && (first ? first.name === 'undefined' || first.elements : nameOf(callee) !== 'DateTimeFormat') ? 'pass `locale`' : '';
@@ -58,6 +68,7 @@ export function findUntranslated(source) {
     const isProse = use === 'shown' ? /(?<!\\\w*)[a-z]{2}/i.test(text) : use !== 'code' && PROSE.test(text) && !CLASSES.test(text) && !KEYS.test(text);
     if (isProse) report(node, `outside the catalog: ${text}`);
     if (node.callee) report(node, textCount ? problemOfCall(node, textCount) : problemOfLocale(node));
+    report(node, problemOfGlue(node));
     for (const [key, value] of Object.entries(node)) {
       [value].flat().forEach((child, i) => {
         if (child?.type && (key !== 'arguments' || i >= textCount)) visit(child, useOf(node, key, i, use));

@@ -178,7 +178,7 @@ test('a message that waits for its file is sent where it was written, or its fai
   await say(page, 'the second');
   await open('other');
   await failing.fulfill({ status: 403, json: { code: 'permission_denied' } });
-  await see('#send-alerts', /not sent: .*(permission|allowed)/);
+  await see('#send-alerts', /not sent\. .*(permission|allowed)/);
   assert.deepEqual(await findings(page, '#send-alerts'), []);
   await page.click('#send-alerts a');
   await page.locator('#outbox .is-failed', { hasText: 'the second' }).getByRole('button', { name: 'Edit' }).click();

@@ -95,7 +95,7 @@ test('a command that cannot run says why, posts nothing and keeps its text', asy
   for (const [text, why, place] of [
     ['/dm @bob secret', 'permission'], ['\n  /DM @bob secret', 'permission'], ['/msg@bob secret', 'permission'], ['/topic x', 'permission'],
     ['/dm @bob secret', 'login', { subject: '' }], ['/dm @bob secret', 'files', { hasFiles: true }], ['/leave', 'thread', { isInThread: true }],
-    ['/dm bob secret', 'name the person'], ['/dm @Sam Taylor secret', 'not clear'], ['/dm @Bob Jones secret', 'not clear'],
-    ['/leave me alone', 'nothing may follow'], ['/topic', 'type it as'], ['/invite @bob to lunch', 'only people'], ['/search x', 'loaded'],
+    ['/dm bob secret', 'Name the person'], ['/dm @Sam Taylor secret', 'not clear'], ['/dm @Bob Jones secret', 'not clear'],
+    ['/leave me alone', 'Nothing may follow'], ['/topic', 'Type it as'], ['/invite @bob to lunch', 'only people'], ['/search x', 'loaded'],
   ]) assert.match(await enter(text, place), new RegExp(`^tell: [^\n]*${why}[^\n]*Nothing was posted.$`), text);
 });

@@ -99,7 +99,7 @@ test('a message that cannot be sent holds up those behind it, until it is retrie
   await waitForLeader(page);
   scene.cluster.refuseSends = { code: 8, reason: 'DISK_FULL' };
   for (const text of ['one', 'two', 'three']) await say(page, text);
-  await page.getByText('Not sent: the server has run out of storage. Tell an admin.').waitFor();
+  await page.getByText('Not sent. The server has run out of storage. Tell an admin.').waitFor();
   await page.getByText('Waiting for the message before it').nth(1).waitFor();
   scene.cluster.refuseSends = null;
   await page.reload();
@@ -111,7 +111,7 @@ test('a message that cannot be sent holds up those behind it, until it is retrie
   scene.cluster.refuseSends = { code: 7, reason: 'FORBIDDEN' };
   await say(page, 'bad');
   await say(page, 'good');
-  await page.locator('#outbox .is-failed', { hasText: 'Not sent: ' }).waitFor();
+  await page.locator('#outbox .is-failed', { hasText: 'Not sent. ' }).waitFor();
   assert.doesNotMatch(await page.textContent('#outbox'), /FORBIDDEN/);
   scene.cluster.refuseSends = null;
   await page.getByRole('button', { name: 'Discard' }).first().click();

@@ -53,7 +53,7 @@ test('a message on its way when the policy changes keeps its text, and can be se
   await until('the call', () => held);
   await setPolicy('race', { posting: 'RESTRICTED' });
   release(held);
-  await see(page, '#outbox', /too late.*Not sent: only some people/);
+  await see(page, '#outbox', /too late.*Not sent. Only some people/);
   await setPolicy('race', {});
   await press(page, 'Retry', '#outbox');
   await see(page, '#messages', 'too late');

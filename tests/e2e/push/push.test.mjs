@@ -400,6 +400,6 @@ test('the web UI says when the server refuses the push service, and when push is
   await see('#push-note', 'does not allow this browser\'s push service');
   assert.equal(subscription, null);
   await restart('');
-  await see('#push-note', 'Only while a tab is open: push is off on this server');
+  await see('#push-note', 'only while a tab is open. Push is off on this server');
   assert.ok(await page.isHidden('#push-test'));
 });

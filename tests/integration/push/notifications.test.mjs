@@ -82,7 +82,7 @@ test('nobody passes for another person, a hook or a public channel, and a group 
   }
   const { channel } = await cy.call('CreatePrivateChannel', { name: '#general', memberIds: ['bob'] });
   await say(channel.channelId, '@bob');
-  assert.equal((await next(bob)).json.title, '张伟 mentions you in the private channel “#general”');
+  assert.equal((await next(bob)).json.title, '张伟 mentions you in “#general” (private channel)');
 });
 
 test('ALL notifies of every message, also from a hook, but not of reactions or thread-only replies', async () => {
