@@ -15,14 +15,25 @@
 
 static uint64_t head_of(struct bytes term)
 {
-    const uint64_t head = load_u64_be(term.data);
-    return term.size < HEAD_BYTES ? head & ~(UINT64_MAX >> 8 * term.size) : head;
+    const size_t size = term.size < HEAD_BYTES ? term.size : HEAD_BYTES;
+    return load_u64_be(term.data) & UINT64_MAX << 8 * (HEAD_BYTES - size);
 }
 
-static struct bytes text_of(const struct dictionary *dictionary,
-                            const struct dictionary_entry *entry)
+/* Returns nothing for a term that its head holds. */
+static struct bytes text_at(const struct dictionary *dictionary, uint32_t offset)
 {
-    return (struct bytes){dictionary->texts.data + entry->text_offset, entry->size};
+    const uint8_t *texts = dictionary->texts.data;
+    return offset != 0 ? (struct bytes){texts + offset, texts[offset - 1]} : (struct bytes){0};
+}
+
+/* Multiply-shift with a secret factor, so that nobody can prepare terms that collide. */
+static uint32_t hash_of(const struct dictionary *dictionary, uint64_t head, struct bytes term)
+{
+    if (term.size > HEAD_BYTES) {
+        return table_hash(term.data, term.size);
+    }
+    const uint64_t mixed = (head ^ head >> 32) * dictionary->secret;
+    return (uint32_t)((mixed ^ mixed >> 32) * dictionary->secret >> 32);
 }
 
 /* ---- adding ---- */
@@ -34,8 +45,11 @@ static int grow(struct dictionary *dictionary)
     if (buckets == NULL) {
         return ERR_NOMEM;
     }
+    dictionary->secret = (uint64_t)table_hash("a", 1) << 32 | table_hash("b", 1) | 1;
     for (size_t id = 0; id < dictionary->count; id++) {
-        size_t at = dictionary->entries[id].hash & (count - 1);
+        const struct dictionary_entry *entry = &dictionary->entries[id];
+        size_t at =
+            hash_of(dictionary, entry->head, text_at(dictionary, entry->text_offset)) & (count - 1);
         while (buckets[at] != 0) {
             at = (at + 1) & (count - 1);
         }
@@ -47,33 +61,36 @@ static int grow(struct dictionary *dictionary)
     return 0;
 }
 
-static int find_or_add(struct dictionary *dictionary, struct bytes term, uint32_t hash,
-                       uint32_t *id)
+static int add(struct dictionary *dictionary, struct bytes term, uint64_t head)
 {
-    const size_t mask = dictionary->bucket_count - 1;
-    const uint64_t head = head_of(term);
-    size_t at = hash & mask;
-    for (; dictionary->buckets[at] != 0; at = (at + 1) & mask) {
-        *id = dictionary->buckets[at] - 1;
-        const struct dictionary_entry *entry = &dictionary->entries[*id];
-        if (entry->head == head && entry->size == term.size &&
-            (term.size <= HEAD_BYTES || bytes_equal(text_of(dictionary, entry), term))) {
-            return 0;
-        }
-    }
-    const uint32_t text_offset = (uint32_t)dictionary->texts.size;
-    if (term.size >= HEAD_BYTES) {
+    struct dictionary_entry entry = {.head = head};
+    if (term.size > HEAD_BYTES) {
+        buf_append_byte(&dictionary->texts, (uint8_t)term.size);
+        entry.text_offset = (uint32_t)dictionary->texts.size;
         buf_append(&dictionary->texts, term.data, term.size);
     }
     if (buf_failed(&dictionary->texts) ||
         MAPPED_RESERVE(&dictionary->entries, dictionary->count, &dictionary->capacity) != 0) {
         return ERR_NOMEM;
     }
-    *id = (uint32_t)dictionary->count++;
-    dictionary->buckets[at] = *id + 1;
-    dictionary->entries[*id] = (struct dictionary_entry){
-        .head = head, .hash = hash, .text_offset = text_offset, .size = (uint8_t)term.size};
+    dictionary->entries[dictionary->count++] = entry;
     return 0;
+}
+
+/* Returns the term's bucket, or the free one where it belongs. */
+static uint32_t *find(const struct dictionary *dictionary, struct bytes term, uint64_t head,
+                      size_t at)
+{
+    for (; dictionary->buckets[at] != 0; at = (at + 1) & (dictionary->bucket_count - 1)) {
+        const struct dictionary_entry *entry = &dictionary->entries[dictionary->buckets[at] - 1];
+        if (entry->head == head &&
+            (term.size <= HEAD_BYTES
+                 ? entry->text_offset == 0
+                 : bytes_equal(text_at(dictionary, entry->text_offset), term))) {
+            break;
+        }
+    }
+    return &dictionary->buckets[at];
 }
 
 int dictionary_add(struct dictionary *dictionary, const struct bytes *terms, size_t count,
@@ -83,22 +100,28 @@ int dictionary_add(struct dictionary *dictionary, const struct bytes *terms, siz
     if (rc != 0) {
         return rc;
     }
-    const size_t mask = dictionary->bucket_count - 1;
-    uint32_t hashes[DICTIONARY_GROUP_MAX];
+    uint64_t heads[DICTIONARY_GROUP_MAX];
+    size_t places[DICTIONARY_GROUP_MAX];
     for (size_t i = 0; i < count; i++) {
-        hashes[i] = table_hash(terms[i].data, terms[i].size);
-        prefetch(&dictionary->buckets[hashes[i] & mask]);
+        heads[i] = head_of(terms[i]);
+        places[i] = hash_of(dictionary, heads[i], terms[i]) & (dictionary->bucket_count - 1);
+        prefetch(&dictionary->buckets[places[i]]);
+    }
+    for (size_t i = 0; i < count && dictionary->count > 0; i++) {
+        const uint32_t bucket = dictionary->buckets[places[i]];
+        prefetch(&dictionary->entries[bucket - (bucket != 0)]);
     }
     for (size_t i = 0; i < count; i++) {
-        const uint32_t bucket = dictionary->buckets[hashes[i] & mask];
-        if (bucket != 0) {
-            prefetch(&dictionary->entries[bucket - 1]);
+        uint32_t *bucket = find(dictionary, terms[i], heads[i], places[i]);
+        if (*bucket == 0) {
+            if (add(dictionary, terms[i], heads[i]) != 0) {
+                return ERR_NOMEM;
+            }
+            *bucket = (uint32_t)dictionary->count;
         }
+        ids[i] = *bucket - 1;
     }
-    for (size_t i = 0; i < count && rc == 0; i++) {
-        rc = find_or_add(dictionary, terms[i], hashes[i], &ids[i]);
-    }
-    return rc;
+    return 0;
 }
 
 /* ---- sorting ---- */
@@ -119,25 +142,23 @@ static void distribute(const struct dictionary_key *from, struct dictionary_key 
     }
 }
 
-static int compare_texts(const void *a, const void *b, void *context)
+static int compare_texts(const void *a, const void *b, void *dictionary)
 {
-    const struct dictionary *dictionary = context;
-    return bytes_compare(
-        text_of(dictionary, &dictionary->entries[((const struct dictionary_key *)a)->id]),
-        text_of(dictionary, &dictionary->entries[((const struct dictionary_key *)b)->id]));
+    return bytes_compare(text_at(dictionary, ((const struct dictionary_key *)a)->text_offset),
+                         text_at(dictionary, ((const struct dictionary_key *)b)->text_offset));
 }
 
-int dictionary_sort(const struct dictionary *dictionary, struct dictionary_key *keys, size_t count)
+void dictionary_sort(const struct dictionary *dictionary, struct dictionary_key *keys,
+                     struct dictionary_key *spare, size_t count)
 {
-    struct dictionary_key *other = mapped_allocate(count * sizeof(*other));
-    if (other == NULL) {
-        return ERR_NOMEM;
+    for (size_t i = 0; i < count; i++) {
+        keys[i].head = dictionary->entries[keys[i].id].head;
+        keys[i].text_offset = dictionary->entries[keys[i].id].text_offset;
     }
     for (unsigned shift = 0; shift < 8 * HEAD_BYTES; shift += 16) {
-        distribute(keys, other, count, shift);
-        distribute(other, keys, count, shift + 8);
+        distribute(keys, spare, count, shift);
+        distribute(spare, keys, count, shift + 8);
     }
-    mapped_free(other, count * sizeof(*other));
     for (size_t start = 0, end = 1; end <= count; end++) {
         if (end < count && keys[end].head == keys[start].head) {
             continue;
@@ -147,16 +168,18 @@ int dictionary_sort(const struct dictionary *dictionary, struct dictionary_key *
         }
         start = end;
     }
-    return 0;
 }
 
-struct bytes dictionary_term(const struct dictionary *dictionary, const struct dictionary_key *key,
-                             uint8_t memory[static 8])
+size_t dictionary_copy_term(const struct dictionary *dictionary, const struct dictionary_key *key,
+                            uint8_t *out)
 {
-    const size_t size = HEAD_BYTES - (size_t)__builtin_ctzll(key->head) / 8;
-    store_u64_be(memory, key->head);
-    return size < HEAD_BYTES ? (struct bytes){memory, size}
-                             : text_of(dictionary, &dictionary->entries[key->id]);
+    if (key->text_offset == 0) {
+        store_u64_be(out, key->head);
+        return HEAD_BYTES - (size_t)__builtin_ctzll(key->head) / 8;
+    }
+    const struct bytes text = text_at(dictionary, key->text_offset);
+    memcpy(out, text.data, text.size);
+    return text.size;
 }
 
 void dictionary_finish(struct dictionary *dictionary)

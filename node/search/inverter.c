@@ -11,24 +11,27 @@
 #include "search/words.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #define END_OF_DOCUMENT UINT32_MAX
+
+/* An entry's `stems` is one of these, or else that many more than the place of its first stem. */
+enum { STEMS_UNKNOWN, STEMS_NONE, STEMS_FIRST };
+#define LAST_STEM (1u << 31)
 
 struct inverter {
     struct forms *forms; /* NULL: no stems are indexed */
     struct dictionary dictionary;
-    struct buf stems; /* ids in the dictionary, 4 bytes each */
-    /* Documents are numbered from 1, since the dictionary was empty. */
-    uint32_t flushed_number;
-    uint32_t last_number;
-    /* The terms that have occurred since the last flush. */
-    struct dictionary_key *keys;
-    size_t key_count;
-    size_t key_capacity;
-    /* For each document the slots of its terms, and END_OF_DOCUMENT. */
+    struct buf stems; /* ids in the dictionary, 4 bytes each; a word's last one has LAST_STEM */
+    uint32_t document_count; /* since the last flush */
+    /* For each document the ids of its terms, as often as they occur, and END_OF_DOCUMENT. */
     uint32_t *postings;
     size_t posting_count;
     size_t posting_capacity;
+    /* A flush works in these. They are kept, because new pages are dearer than the work. */
+    struct mapped_space counts; /* for each id; all 0 between flushes */
+    struct mapped_space keys;
+    struct mapped_space lists;
     struct buf text;
     struct buf stem;
     int error;
@@ -36,31 +39,15 @@ struct inverter {
 
 /* ---- documents ---- */
 
-static void push_posting(struct inverter *inverter, uint32_t slot)
+static void post(struct inverter *inverter, const uint32_t *ids, size_t count)
 {
-    if (MAPPED_RESERVE(&inverter->postings, inverter->posting_count, &inverter->posting_capacity) !=
-        0) {
-        inverter->error = ERR_NOMEM;
-        return;
+    while (inverter->error == 0 && inverter->posting_count + count > inverter->posting_capacity) {
+        inverter->error =
+            mapped_grow((void *)&inverter->postings, &inverter->posting_capacity, sizeof(*ids));
     }
-    inverter->postings[inverter->posting_count++] = slot;
-}
-
-static void post(struct inverter *inverter, uint32_t id)
-{
-    struct dictionary_entry *entry = &inverter->dictionary.entries[id];
-    if (entry->last_number <= inverter->flushed_number) {
-        if (MAPPED_RESERVE(&inverter->keys, inverter->key_count, &inverter->key_capacity) != 0) {
-            inverter->error = ERR_NOMEM;
-            return;
-        }
-        entry->slot = (uint32_t)inverter->key_count;
-        inverter->keys[inverter->key_count++] =
-            (struct dictionary_key){entry->head, id, entry->slot};
-    }
-    if (entry->last_number != inverter->last_number) {
-        entry->last_number = inverter->last_number;
-        push_posting(inverter, entry->slot);
+    if (inverter->error == 0) {
+        memcpy(inverter->postings + inverter->posting_count, ids, count * sizeof(*ids));
+        inverter->posting_count += count;
     }
 }
 
@@ -84,23 +71,34 @@ static void keep_stem(void *context, const struct stem *stem)
     buf_append_u32(&inverter->stems, id);
 }
 
+/* Returns what the word's entry is to have as `stems`. */
+static uint32_t find_stems(struct inverter *inverter, struct bytes word)
+{
+    struct buf *stems = &inverter->stems;
+    const size_t offset = stems->size;
+    if (forms_walk_word(inverter->forms, word, keep_stem, inverter) != 0 || buf_failed(stems)) {
+        inverter->error = ERR_NOMEM;
+        return STEMS_NONE;
+    }
+    if (stems->size == offset) {
+        return STEMS_NONE;
+    }
+    uint8_t *last = stems->data + stems->size - sizeof(uint32_t);
+    store_u32(last, load_u32(last) | LAST_STEM);
+    return (uint32_t)(STEMS_FIRST + offset / sizeof(uint32_t));
+}
+
 static void post_stems(struct inverter *inverter, uint32_t id, struct bytes word)
 {
-    struct dictionary_entry *entry = &inverter->dictionary.entries[id];
-    if (!entry->is_stemmed) {
-        const size_t offset = inverter->stems.size;
-        if (forms_walk_word(inverter->forms, word, keep_stem, inverter) != 0 ||
-            buf_failed(&inverter->stems)) {
-            inverter->error = ERR_NOMEM;
-            return;
-        }
-        entry = &inverter->dictionary.entries[id];
-        entry->is_stemmed = true;
-        entry->stems_offset = (uint32_t)offset;
-        entry->stem_count = (uint8_t)((inverter->stems.size - offset) / sizeof(uint32_t));
+    uint32_t at = inverter->dictionary.entries[id].stems;
+    if (at == STEMS_UNKNOWN) {
+        at = find_stems(inverter, word); /* moves the entries */
+        inverter->dictionary.entries[id].stems = at;
     }
-    for (size_t i = 0; i < entry->stem_count; i++) {
-        post(inverter, load_u32(inverter->stems.data + entry->stems_offset + i * sizeof(uint32_t)));
+    for (bool has_more = at != STEMS_NONE; has_more; at++) {
+        const uint32_t stem = load_u32(inverter->stems.data + (at - STEMS_FIRST) * sizeof(stem));
+        post(inverter, &(uint32_t){stem & ~LAST_STEM}, 1);
+        has_more = (stem & LAST_STEM) == 0;
     }
 }
 
@@ -118,10 +116,10 @@ static void post_group(struct inverter *inverter, struct group *group)
     if (dictionary_add(&inverter->dictionary, group->terms, group->count, ids) != 0) {
         inverter->error = ERR_NOMEM;
     }
+    if (group->are_posted && group->count > 0) {
+        post(inverter, ids, group->count);
+    }
     for (size_t i = 0; i < group->count && inverter->error == 0; i++) {
-        if (group->are_posted) {
-            post(inverter, ids[i]);
-        }
         if (group->has_stems[i]) {
             post_stems(inverter, ids[i], group->terms[i]);
         }
@@ -158,7 +156,7 @@ static void post_text(struct inverter *inverter, bool wants_terms, bool wants_st
 int inverter_add(struct inverter *inverter, uint64_t ordinal, const struct content *content,
                  uint64_t *text_bytes)
 {
-    inverter->last_number++;
+    inverter->document_count++;
     const bool is_spelled = words_fold_content(content, &inverter->text);
     *text_bytes += inverter->text.size;
     document_add_channel_term(&inverter->text, ordinal);
@@ -171,78 +169,97 @@ int inverter_add(struct inverter *inverter, uint64_t ordinal, const struct conte
         words_spell_content(content, &inverter->text);
         post_text(inverter, false, true);
     }
-    push_posting(inverter, END_OF_DOCUMENT);
+    post(inverter, &(uint32_t){END_OF_DOCUMENT}, 1);
     return inverter->error;
 }
 
 uint32_t inverter_count(const struct inverter *inverter)
 {
-    return inverter->last_number - inverter->flushed_number;
+    return inverter->document_count;
 }
 
 bool inverter_is_full(const struct inverter *inverter)
 {
     return inverter->dictionary.count >= INVERTER_TERMS_MAX ||
-           inverter->posting_count >= INVERTER_POSTINGS_MAX || inverter->last_number == INT32_MAX;
+           inverter->posting_count >= INVERTER_POSTINGS_MAX;
 }
 
 /* ---- posting lists ---- */
 
-/* Fills `documents` with the lists, in the order of the keys, and `ends` with where each ends. */
-static void invert(const struct inverter *inverter, uint32_t *ends, uint32_t *documents)
+/* Counts each term's postings, gives each term that has some a key, and returns their number. */
+static size_t count_postings(const struct inverter *inverter, uint32_t *counts,
+                             struct dictionary_key *keys)
 {
+    size_t key_count = 0;
     for (size_t i = 0; i < inverter->posting_count; i++) {
-        if (inverter->postings[i] != END_OF_DOCUMENT) {
-            ends[inverter->postings[i]]++;
+        const uint32_t id = inverter->postings[i];
+        if (id != END_OF_DOCUMENT) {
+            keys[key_count].id = id;
+            key_count += counts[id]++ == 0;
         }
     }
+    return key_count;
+}
+
+/* Fills `documents` with the lists, in the order of the keys, and `ends` with where each ends. */
+static void invert(const struct inverter *inverter, size_t key_count, uint32_t *ends,
+                   uint32_t *documents)
+{
+    const struct dictionary_key *keys = inverter->keys.data;
+    uint32_t *places = inverter->counts.data;
     uint32_t total = 0;
-    for (size_t i = 0; i < inverter->key_count; i++) {
-        const uint32_t count = ends[inverter->keys[i].slot];
-        ends[inverter->keys[i].slot] = total;
-        total += count;
+    for (size_t i = 0; i < key_count; i++) {
+        ends[i] = total + places[keys[i].id];
+        places[keys[i].id] = total;
+        total = ends[i];
     }
     uint32_t document = 0;
     for (size_t i = 0; i < inverter->posting_count; i++) {
         if (inverter->postings[i] == END_OF_DOCUMENT) {
             document++;
         } else {
-            documents[ends[inverter->postings[i]]++] = document;
+            documents[places[inverter->postings[i]]++] = document;
         }
+    }
+    for (size_t i = 0; i < key_count; i++) {
+        places[keys[i].id] = 0;
     }
 }
 
 static int write_lists(struct inverter *inverter, struct postings_writer *out)
 {
-    const size_t bytes = (inverter->key_count + inverter->posting_count) * sizeof(uint32_t);
-    uint32_t *ends = mapped_allocate(bytes);
-    if (ends == NULL) {
+    const size_t keys_max = MIN(inverter->dictionary.count, inverter->posting_count) + 1;
+    if (mapped_ensure(&inverter->counts, inverter->dictionary.count * sizeof(uint32_t)) != 0 ||
+        mapped_ensure(&inverter->keys, keys_max * sizeof(struct dictionary_key)) != 0) {
         return ERR_NOMEM;
     }
-    uint32_t *documents = ends + inverter->key_count;
-    invert(inverter, ends, documents);
+    struct dictionary_key *keys = inverter->keys.data;
+    const size_t key_count = count_postings(inverter, inverter->counts.data, keys);
+    if (mapped_ensure(&inverter->lists,
+                      MAX(key_count * sizeof(*keys),
+                          (key_count + inverter->posting_count) * sizeof(uint32_t))) != 0) {
+        return ERR_NOMEM;
+    }
+    dictionary_sort(&inverter->dictionary, keys, inverter->lists.data, key_count);
+    uint32_t *ends = inverter->lists.data;
+    uint32_t *documents = ends + key_count;
+    invert(inverter, key_count, ends, documents);
+    struct postings_term term = {0};
     uint32_t start = 0;
     int rc = 0;
-    for (size_t i = 0; i < inverter->key_count && rc == 0; i++) {
-        const struct dictionary_key *key = &inverter->keys[i];
-        uint8_t memory[sizeof(key->head)];
-        rc = postings_add(out, dictionary_term(&inverter->dictionary, key, memory),
-                          documents + start, ends[key->slot] - start);
-        start = ends[key->slot];
+    for (size_t i = 0; i < key_count && rc == 0; i++) {
+        term.size = (uint8_t)dictionary_copy_term(&inverter->dictionary, &keys[i], term.data);
+        rc = postings_add(out, &term, documents + start, ends[i] - start);
+        start = ends[i];
     }
-    mapped_free(ends, bytes);
     return rc;
 }
 
 int inverter_flush(struct inverter *inverter, struct postings_writer *out)
 {
-    const bool is_full = inverter_is_full(inverter);
-    int rc = dictionary_sort(&inverter->dictionary, inverter->keys, inverter->key_count);
-    if (rc == 0) {
-        rc = write_lists(inverter, out);
-    }
-    inverter->flushed_number = inverter->last_number;
-    inverter->key_count = inverter->posting_count = 0;
+    const bool is_full = inverter->dictionary.count >= INVERTER_TERMS_MAX;
+    const int rc = write_lists(inverter, out);
+    inverter->posting_count = inverter->document_count = 0;
     if (is_full) {
         inverter_release(inverter);
     }
@@ -257,7 +274,9 @@ static void free_memory(struct inverter *inverter)
     buf_finish(&inverter->stems);
     buf_finish(&inverter->text);
     buf_finish(&inverter->stem);
-    mapped_free(inverter->keys, inverter->key_capacity * sizeof(*inverter->keys));
+    mapped_finish(&inverter->counts);
+    mapped_finish(&inverter->keys);
+    mapped_finish(&inverter->lists);
     mapped_free(inverter->postings, inverter->posting_capacity * sizeof(*inverter->postings));
 }
 

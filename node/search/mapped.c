@@ -42,3 +42,20 @@ int mapped_grow(void *array, size_t *capacity, size_t element_size)
     *capacity = grown;
     return 0;
 }
+
+int mapped_ensure(struct mapped_space *space, size_t bytes)
+{
+    if (bytes <= space->bytes) {
+        return 0;
+    }
+    mapped_finish(space);
+    space->data = mapped_allocate(2 * bytes);
+    space->bytes = space->data != NULL ? 2 * bytes : 0;
+    return space->data != NULL ? 0 : ERR_NOMEM;
+}
+
+void mapped_finish(struct mapped_space *space)
+{
+    mapped_free(space->data, space->bytes);
+    *space = (struct mapped_space){0};
+}

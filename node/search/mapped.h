@@ -15,4 +15,14 @@ void mapped_free(void *memory, size_t bytes);
     ((count) < *(capacity) ? 0 : mapped_grow((void *)(array), (capacity), sizeof(**(array))))
 int mapped_grow(void *array, size_t *capacity, size_t element_size);
 
+/* Zeroed memory is an empty one. */
+struct mapped_space {
+    void *data;
+    size_t bytes;
+};
+
+/* If the space is smaller than `bytes`, replaces it with a zeroed one. Errors: ERR_NOMEM. */
+int mapped_ensure(struct mapped_space *space, size_t bytes);
+void mapped_finish(struct mapped_space *space);
+
 #endif

@@ -4,7 +4,8 @@
 #include "base/check.h"
 #include "base/errors.h"
 
-#define CHUNK_BYTES 3968 /* fills a page, with its key. A longer entry is a chunk of its own */
+#include <sys/param.h>
+
 #define NUMBER_BYTES_MAX 3
 
 static size_t bitmap_bytes(struct segment segment)
@@ -12,13 +13,23 @@ static size_t bitmap_bytes(struct segment segment)
     return (segment.count + 7) / 8;
 }
 
-static uint8_t *put_number(uint8_t *at, size_t number)
+/* Writes four bytes, and returns how many of them count. It has no branch, since the sizes of gaps
+ * cannot be predicted. */
+static size_t put_number(uint8_t *at, uint32_t number)
 {
-    for (; number >= 0x80; number >>= 7) {
-        *at++ = (uint8_t)(number | 0x80);
+    const uint32_t has_second = number >= 1u << 7;
+    const uint32_t has_third = number >= 1u << 14;
+    store_u32(at, (number & 0x7f) | has_second << 7 | (number << 1 & 0x7f00) | has_third << 15 |
+                      (number << 2 & 0x7f0000));
+    return 1 + has_second + has_third;
+}
+
+/* Most terms and lists take one block, and a call of memcpy() would cost more than that. */
+static void copy_blocks(uint8_t *to, const uint8_t *from, size_t size)
+{
+    for (size_t at = 0; at < size; at += POSTINGS_COPY_BYTES) {
+        memcpy(to + at, from + at, POSTINGS_COPY_BYTES);
     }
-    *at = (uint8_t)number;
-    return at + 1;
 }
 
 /* Returns SHARD_DOCUMENTS_MAX or more if it is malformed. Unlike bytes_reader_take_varint() it is
@@ -41,79 +52,83 @@ static inline uint32_t take_number(const uint8_t **at, const uint8_t *end)
 void postings_begin(struct postings_writer *writer, struct segment segment)
 {
     writer->segment = segment;
-    buf_reset(&writer->chunk);
+    writer->chunk_size = 0;
 }
 
 int postings_end(struct postings_writer *writer)
 {
     int rc = database_prepare(writer->database, &writer->insert,
                               "INSERT INTO postings VALUES (?, ?, ?)");
-    if (rc != 0 || writer->chunk.size == 0) {
+    if (rc != 0 || writer->chunk_size == 0) {
         return rc;
     }
     (void)sqlite3_bind_int64(writer->insert, 1, segment_id(writer->segment));
     database_bind_bytes(writer->insert, 2, postings_term_bytes(&writer->last));
-    database_bind_bytes(writer->insert, 3, buf_bytes(&writer->chunk));
-    buf_reset(&writer->chunk);
+    database_bind_bytes(writer->insert, 3, (struct bytes){writer->chunk, writer->chunk_size});
+    writer->chunk_size = 0;
     return database_execute(writer->insert);
 }
 
-static void encode_list(struct postings_writer *writer, const uint32_t *documents, size_t count)
+/* Returns the size of the list. */
+static size_t encode_list(struct postings_writer *writer, const uint32_t *documents, size_t count)
 {
-    const size_t size = bitmap_bytes(writer->segment);
-    buf_reset(&writer->list);
-    uint8_t *list = buf_extend(&writer->list, size + NUMBER_BYTES_MAX);
-    if (list == NULL) {
-        return;
+    const size_t size_max = bitmap_bytes(writer->segment);
+    size_t size = 0;
+    uint32_t next = 0;
+    for (size_t i = 0; i < count && size < size_max; i++) {
+        size += put_number(writer->list + size, documents[i] - next) * (documents[i] >= next);
+        next = documents[i] + 1;
     }
-    uint8_t *at = count < size ? list : list + size;
-    for (size_t i = 0; i < count && at < list + size; i++) {
-        at = put_number(at, documents[i] - (i > 0 ? documents[i - 1] + 1 : 0));
+    if (size < size_max) {
+        return size;
     }
-    if (at >= list + size) {
-        at = list + size;
-        memset(list, 0, size);
-        for (size_t i = 0; i < count; i++) {
-            list[documents[i] / 8] |= (uint8_t)(1u << documents[i] % 8);
-        }
+    memset(writer->list, 0, size_max);
+    for (size_t i = 0; i < count; i++) {
+        writer->list[documents[i] / 8] |= (uint8_t)(1u << documents[i] % 8);
     }
-    writer->list.size = (size_t)(at - list);
+    return size_max;
 }
 
-int postings_add(struct postings_writer *writer, struct bytes term, const uint32_t *documents,
-                 size_t count)
+static size_t count_shared(const struct postings_term *a, const struct postings_term *b)
 {
-    CHECK(term.size <= POSTINGS_TERM_BYTES_MAX);
-    encode_list(writer, documents, count);
-    const size_t entry_bytes_max = 2 + term.size + NUMBER_BYTES_MAX + writer->list.size;
-    int rc = writer->chunk.size + entry_bytes_max > CHUNK_BYTES ? postings_end(writer) : 0;
-    const size_t comparable = writer->chunk.size > 0 ? writer->last.size : 0;
-    uint8_t *at = buf_extend(&writer->chunk, entry_bytes_max);
-    if (rc != 0 || at == NULL || buf_failed(&writer->list)) {
-        return rc != 0 ? rc : ERR_NOMEM;
-    }
-    const uint8_t *text = term.data;
+    const size_t size = MIN(a->size, b->size);
     size_t shared = 0;
-    while (shared < comparable && shared < term.size && text[shared] == writer->last.data[shared]) {
-        shared++;
+    uint64_t difference = 0;
+    while (difference == 0 && shared < size) {
+        difference = load_u64(a->data + shared) ^ load_u64(b->data + shared);
+        shared += difference != 0 ? (size_t)__builtin_ctzll(difference) / 8 : sizeof(difference);
     }
+    return MIN(shared, size);
+}
+
+int postings_add(struct postings_writer *writer, const struct postings_term *term,
+                 const uint32_t *documents, size_t count)
+{
+    CHECK(term->size <= POSTINGS_TERM_BYTES_MAX);
+    const size_t list_size = encode_list(writer, documents, count);
+    if (writer->chunk_size + 2 + term->size + NUMBER_BYTES_MAX + list_size > POSTINGS_CHUNK_BYTES) {
+        const int rc = postings_end(writer);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    const size_t shared = writer->chunk_size > 0 ? count_shared(term, &writer->last) : 0;
+    uint8_t *at = writer->chunk + writer->chunk_size;
     *at++ = (uint8_t)shared;
-    *at++ = (uint8_t)(term.size - shared);
-    for (size_t i = shared; i < term.size; i++) {
-        *at++ = writer->last.data[i] = text[i];
-    }
-    writer->last.size = (uint8_t)term.size;
-    at = put_number(at, writer->list.size);
-    memcpy(at, writer->list.data, writer->list.size);
-    writer->chunk.size = (size_t)(at - writer->chunk.data) + writer->list.size;
+    *at++ = (uint8_t)(term->size - shared);
+    copy_blocks(at, term->data + shared, term->size - shared);
+    at += term->size - shared;
+    at += put_number(at, (uint32_t)list_size);
+    copy_blocks(at, writer->list, list_size);
+    writer->chunk_size = (size_t)(at - writer->chunk) + list_size;
+    copy_blocks(writer->last.data, term->data, term->size);
+    writer->last.size = term->size;
     return 0;
 }
 
 void postings_writer_finish(struct postings_writer *writer)
 {
     (void)sqlite3_finalize(writer->insert);
-    buf_finish(&writer->chunk);
-    buf_finish(&writer->list);
 }
 
 /* ---- reading ---- */
@@ -134,6 +149,8 @@ static int load_chunk(struct postings_cursor *cursor, struct bytes term)
     if (rc == 0) {
         const struct bytes chunk = database_column_bytes(cursor->select, 0);
         buf_append(&cursor->chunk, chunk.data, chunk.size);
+        buf_append(&cursor->chunk, (uint8_t[POSTINGS_COPY_BYTES]){0}, POSTINGS_COPY_BYTES);
+        buf_cut(&cursor->chunk, buf_failed(&cursor->chunk) ? 0 : chunk.size);
         rc = buf_failed(&cursor->chunk) ? ERR_NOMEM : 0;
     }
     (void)sqlite3_reset(cursor->select);
@@ -154,9 +171,8 @@ static int read_entry(struct postings_cursor *cursor)
         size - shared > (size_t)(end - at)) {
         return ERR_CORRUPT;
     }
-    for (size_t i = shared; i < size; i++) {
-        cursor->term.data[i] = *at++;
-    }
+    copy_blocks(cursor->term.data + shared, at, size - shared);
+    at += size - shared;
     cursor->term.size = (uint8_t)size;
     const size_t list_bytes = take_number(&at, end);
     if (list_bytes > (size_t)(end - at) || list_bytes > bitmap_bytes(cursor->segment)) {

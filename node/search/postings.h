@@ -14,10 +14,15 @@
 #include "search/segments.h"
 
 #define POSTINGS_TERM_BYTES_MAX 66 /* a stem with its mark */
+#define POSTINGS_CHUNK_BYTES \
+    3968 /* fills a page, with its key. A longer entry is a chunk of its own */
+#define POSTINGS_LIST_BYTES_MAX (SHARD_DOCUMENTS_MAX / 8)
+#define POSTINGS_COPY_BYTES \
+    16 /* bytes are copied in such blocks, so buffers have that many to spare */
 
 struct postings_term {
     uint8_t size;
-    uint8_t data[POSTINGS_TERM_BYTES_MAX + 1];
+    uint8_t data[POSTINGS_TERM_BYTES_MAX + POSTINGS_COPY_BYTES];
 };
 
 static inline struct bytes postings_term_bytes(const struct postings_term *term)
@@ -31,14 +36,15 @@ struct postings_writer {
     sqlite3_stmt *insert;
     struct segment segment;
     struct postings_term last;
-    struct buf chunk;
-    struct buf list;
+    size_t chunk_size;
+    uint8_t chunk[POSTINGS_CHUNK_BYTES + POSTINGS_LIST_BYTES_MAX];
+    uint8_t list[POSTINGS_LIST_BYTES_MAX + POSTINGS_COPY_BYTES];
 };
 
 void postings_begin(struct postings_writer *writer, struct segment segment);
-/* Terms must ascend, and so must the documents, of which there is at least one. */
-int postings_add(struct postings_writer *writer, struct bytes term, const uint32_t *documents,
-                 size_t count);
+/* Terms must ascend. So must the documents, of which there is at least one; they may repeat. */
+int postings_add(struct postings_writer *writer, const struct postings_term *term,
+                 const uint32_t *documents, size_t count);
 int postings_end(struct postings_writer *writer);
 void postings_writer_finish(struct postings_writer *writer);
 

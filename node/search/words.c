@@ -10,7 +10,6 @@
 #define RULES_VERSION 4
 #define EXPANSION_MAX 32 /* code points that one decomposes into; Unicode 15 needs 18 */
 #define ZERO_WIDTH_SPACE 0x200b
-#define EACH_BYTE UINT64_C(0x0101010101010101)
 
 enum character_class { SEPARATOR, LETTER, RUN, SYMBOL };
 
@@ -275,32 +274,45 @@ static size_t fold_sign(struct folder *folder, const uint8_t *text, size_t size)
     return 0;
 }
 
+/* What a byte is to fold_plain_text(). IS_DIGIT is the bit above IS_V. */
+enum { IS_LETTER = 1, IS_V = 2, IS_DIGIT = 4, IS_SPECIAL = 8 };
+
+static const uint8_t *plain_kinds(void)
+{
+    static _Thread_local uint8_t kinds[UINT8_MAX + 1];
+    for (unsigned byte = 0; kinds[UINT8_MAX] == 0; byte++) {
+        kinds[byte] = (is_ascii_letter((uint8_t)byte) ? IS_LETTER : 0) |
+                      ((byte | 0x20) == 'v' ? IS_V : 0) |
+                      (byte >= '0' && byte <= '9' ? IS_DIGIT : 0) |
+                      (byte >= 0x80 || byte == '+' || byte == '#' ? IS_SPECIAL : 0);
+    }
+    return kinds;
+}
+
 /* Folds a whole text without a branch for each word, which is several times faster. Returns false,
- * and has appended nothing, if it has a sign, a version or a character beyond ASCII. */
+ * and has appended nothing, if it may have a sign or a version, or has a character beyond ASCII. */
 static bool fold_plain_text(struct buf *out, struct bytes text)
 {
+    const uint8_t *kinds = plain_kinds();
     const uint8_t *data = text.data;
     const size_t start = out->size;
     uint8_t *at = buf_extend(out, text.size + 1);
     if (at == NULL) {
         return false;
     }
-    unsigned is_special = 0;
-    unsigned is_in_word = 0;
-    unsigned is_after_v = 0;
+    unsigned special = 0;
+    unsigned before = 0;
     for (size_t i = 0; i < text.size; i++) {
-        const uint8_t byte = data[i];
-        const unsigned is_digit = (uint8_t)(byte - '0') < 10;
-        const unsigned is_letter = is_digit | ((uint8_t)((byte | 0x20) - 'a') < 26);
-        is_special |= (byte >= 0x80) | (byte == '+') | (byte == '#') | (is_after_v & is_digit);
-        is_after_v = (is_in_word ^ 1) & ((byte | 0x20) == 'v');
-        *at = (uint8_t)((byte & -is_letter) | 0x20);
-        at += is_letter | is_in_word;
-        is_in_word = is_letter;
+        const unsigned kind = kinds[data[i]];
+        special |= kind & (before << 1 | IS_SPECIAL);
+        *at = (uint8_t)((data[i] & -(kind & IS_LETTER)) | 0x20);
+        at += (kind | before) & IS_LETTER;
+        before = kind;
     }
     *at = ' ';
-    buf_cut(out, is_special ? start : (size_t)(at - out->data) + is_in_word);
-    return !is_special;
+    const bool is_plain = (special & (IS_SPECIAL | IS_DIGIT)) == 0;
+    buf_cut(out, is_plain ? (size_t)(at - out->data) + (before & IS_LETTER) : start);
+    return is_plain;
 }
 
 static bool fold_text(struct folder *folder, struct bytes text)
@@ -358,31 +370,6 @@ bool words_begins_with_blank(struct bytes text)
     return category >= UTF8PROC_CATEGORY_ZS && category <= UTF8PROC_CATEGORY_CC;
 }
 
-bool words_next(struct bytes *folded, struct bytes *word)
-{
-    const uint8_t *data = folded->data;
-    size_t start = 0;
-    while (start < folded->size && data[start] <= ' ') {
-        start++;
-    }
-    size_t end = start;
-    uint64_t blanks = 0; /* the lowest bit is exact */
-    while (blanks == 0 && end + sizeof(uint64_t) <= folded->size) {
-        const uint64_t bytes = load_u64(data + end);
-        blanks = (bytes - EACH_BYTE * (' ' + 1)) & ~bytes & EACH_BYTE * 0x80;
-        end += blanks != 0 ? (size_t)__builtin_ctzll(blanks) / 8 : sizeof(uint64_t);
-    }
-    while (end < folded->size && data[end] > ' ') {
-        end++;
-    }
-    if (end == start) {
-        return false;
-    }
-    *word = (struct bytes){data + start, end - start};
-    *folded = (struct bytes){data + end, folded->size - end};
-    return true;
-}
-
 bool words_is_run(struct bytes word)
 {
     if (*(const uint8_t *)word.data < 0x80) {
@@ -392,22 +379,12 @@ bool words_is_run(struct bytes word)
     return classify(point) == RUN;
 }
 
-bool words_next_term(struct bytes *word, struct bytes *term)
+void words_take_pair(struct bytes *word, struct bytes *term)
 {
-    if (word->size == 0) {
-        return false;
-    }
-    if (!words_is_run(*word)) {
-        *term = (struct bytes){
-            word->data, word->size < WORDS_TERM_BYTES_MAX ? word->size : WORDS_TERM_BYTES_MAX};
-        word->size = 0;
-        return true;
-    }
     size_t first = bytes_utf8_character(*word);
     const struct bytes rest = {(const uint8_t *)word->data + first, word->size - first};
     *term = (struct bytes){word->data, first + (rest.size > 0 ? bytes_utf8_character(rest) : 0)};
     *word = rest;
-    return true;
 }
 
 uint64_t words_version(void)

@@ -3,6 +3,7 @@
 
 #include "base/random.h"
 #include "search/inverter.h"
+#include "search/merge.h"
 #include "search/words.h"
 
 /* Sends the messages from `first` to before `end`, and has them indexed. */
@@ -99,6 +100,54 @@ static void test_single_messages_leave_few_segments(void **state)
     }
     assert_int_equal(select_number(&s, "SELECT count(DISTINCT segment) FROM postings"), 3 * 7);
     assert_int_equal(count_hits(&s, "all"), 511);
+    searching_close(&s);
+}
+
+static void write_one_word(size_t number, struct buf *out)
+{
+    buf_printf(out, "w%zu", number % 5000);
+}
+
+/* Each large segment shields the small ones before it, but only while the shard has few. */
+static void test_large_commits_among_small_ones_leave_few_segments(void **state)
+{
+    struct searching s;
+    const char *segments = "SELECT count(DISTINCT segment) FROM postings";
+    open_with_channel(&s, 0);
+    size_t count = 0;
+    for (int round = 0; round < 16; round++) {
+        for (int i = 0; i < 7; i++) {
+            const size_t end = count + (i < 6 ? 1 : MERGE_LARGE_DOCUMENTS);
+            send_range(&s, count, end, write_one_word);
+            count = end;
+            assert_in_range(select_number(&s, segments), 1, MERGE_LAZY_SEGMENTS);
+        }
+        assert_true(round != 3 || select_number(&s, segments) == 28);
+        assert_int_equal(count_hits(&s, "w0"), (count + 4999) / 5000);
+    }
+    searching_close(&s);
+}
+
+/* Terms that end before, with and after their first 8 bytes, each twice in its message. */
+static void write_beginnings(size_t number, struct buf *out)
+{
+    const int size = 6 + (int)(number % 5);
+    buf_printf(out, "%.*s %.*s", size, "beginnings", size, "beginnings");
+}
+
+static void test_a_term_is_not_taken_for_a_longer_one(void **state)
+{
+    struct searching s;
+    open_with_channel(&s, 0);
+    for (size_t i = 0; i < 64; i++) {
+        send_range(&s, 3 * i, 3 * i + 3, write_beginnings);
+    }
+    assert_int_equal(select_number(&s, "SELECT count(DISTINCT segment) FROM postings"), 1);
+    assert_int_equal(count_hits(&s, "beginni"), 39);
+    assert_int_equal(count_hits(&s, "beginnin"), 38);
+    assert_int_equal(count_hits(&s, "beginning"), 38);
+    assert_int_equal(count_hits(&s, "beginnings"), 38);
+    assert_int_equal(count_hits(&s, "beginnin*"), 3 * 38);
     searching_close(&s);
 }
 
@@ -247,6 +296,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_commits_of_any_size_lose_no_posting),
         cmocka_unit_test(test_single_messages_leave_few_segments),
+        cmocka_unit_test(test_large_commits_among_small_ones_leave_few_segments),
+        cmocka_unit_test(test_a_term_is_not_taken_for_a_longer_one),
         cmocka_unit_test(test_more_terms_than_the_inverter_holds_are_all_found),
         cmocka_unit_test(test_a_malformed_chunk_is_an_error),
         cmocka_unit_test(test_a_missing_segment_is_damage),
