@@ -289,6 +289,7 @@ int apply_get_record(struct chat *chat, struct bytes wanted, struct buf *out)
 int apply_change_record(struct chat *chat, struct bytes key, struct bytes value)
 {
     meter_count_write(&chat->applier.meter, key, value.size);
+    chat->applier.member.is_known = false;
     return remember(&chat->applier, &chat->applier.changes, key, value);
 }
 

@@ -56,6 +56,17 @@ struct chat_read {
     struct chat_backing *backing;
 };
 
+/* The membership that was last looked up. It is forgotten with each batch and each changed record.
+ */
+struct known_member {
+    bool is_known;
+    bool is_member;
+    uint64_t life;
+    uint8_t subject[ACCOUNT_KEY_BYTES];
+    uint64_t floor;
+    uint64_t bytes_before;
+};
+
 /* The node thread's own. */
 struct applier {
     struct store_meta working;
@@ -70,6 +81,7 @@ struct applier {
     uint64_t read_epoch;
     struct buf scratch;
     struct meter meter;
+    struct known_member member;
     /* What the command changes beside its messages (apply_kinds.c). */
     struct list changes; /* of overlay_change */
     struct list lookups; /* of overlay_change: records that a large command has only read */

@@ -34,18 +34,42 @@ static void begin(struct channel_access *access, const uint8_t sender[ACCOUNT_KE
     memcpy(access->sender, sender, sizeof(access->sender));
 }
 
+/* A sender with many messages in flight has them in one batch, and so is looked up once. */
+static const struct known_member *find_member(struct record_access *records,
+                                              const struct channel_access *access)
+{
+    struct applier *applier = &records->chat->applier;
+    struct known_member *known = &applier->member;
+    const uint64_t life = apply_life_of(access->channel);
+    if (known->is_known && known->life == life &&
+        memcmp(known->subject, access->sender, sizeof(known->subject)) == 0) {
+        meter_count_lookup(&applier->meter, 0);
+        return known;
+    }
+    struct channel_member member = {0};
+    access->channel->pins++;
+    const bool is_member = records_get_member(records, life, access->sender, &member);
+    access->channel->pins--;
+    *known = (struct known_member){
+        .is_known = records->rc == 0 && list_is_empty(&applier->changes), /* they may be dropped */
+        .is_member = is_member,
+        .life = life,
+        .floor = member.floor,
+        .bytes_before = member.bytes_before,
+    };
+    memcpy(known->subject, access->sender, sizeof(known->subject));
+    return known;
+}
+
 static void load_member(struct record_access *records, struct channel_access *access)
 {
     const struct channel_facts any_private = {.is_private = true};
     const bool reads_all = channel_allows(&any_private, &access->caller, CHANNEL_READ);
-    struct channel_member member = {0};
-    access->channel->pins++;
-    access->caller.is_member =
-        records_get_member(records, apply_life_of(access->channel), access->sender, &member);
-    access->channel->pins--;
+    const struct known_member *member = find_member(records, access);
+    access->caller.is_member = member->is_member;
     if (!reads_all) {
-        access->floor = member.floor;
-        access->bytes_before = member.bytes_before;
+        access->floor = member->floor;
+        access->bytes_before = member->bytes_before;
     }
 }
 

@@ -520,6 +520,38 @@ static void test_the_last_member_takes_the_channel_along(void **state)
     check_nothing_is_left(f);
 }
 
+static void test_a_membership_counts_at_once_within_a_batch(void **state)
+{
+    struct fixture *f = *state;
+    DONE(f, creation(ROOM, LIST("ann\0bob"), 0));
+    DONE(f, creation(ROOM2, LIST("ann"), 0));
+    struct command elsewhere = saying("bob", "m");
+    elsewhere.channel_id = bytes_of_text(ROOM2);
+    const struct {
+        struct command command;
+        enum command_outcome outcome;
+    } steps[] = {
+        {saying("bob", "m"), COMMAND_OK},
+        {saying("bob", "m"), COMMAND_OK},
+        {saying("eve", "m"), COMMAND_CHANNEL_NOT_FOUND},
+        {saying("bob", "m"), COMMAND_OK},
+        {elsewhere, COMMAND_CHANNEL_NOT_FOUND},
+        {saying("bob", "m"), COMMAND_OK},
+        {removal("bob", "bob"), COMMAND_OK},
+        {saying("bob", "m"), COMMAND_CHANNEL_NOT_FOUND},
+        {adding("ann", LIST("bob")), COMMAND_OK},
+        {saying("bob", "m"), COMMAND_OK},
+    };
+    uint64_t index = next_index(f);
+    chat_apply_begin(f->chat);
+    for (size_t i = 0; i < sizeof(steps) / sizeof(*steps); i++) {
+        struct command_result result;
+        assert_int_equal(try_apply_at(f, index++, &steps[i].command, &result), 0);
+        assert_int_equal(result.outcome, steps[i].outcome);
+    }
+    chat_apply_end(f->chat);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_fixture, close_fixture)
 
 int main(void)
@@ -532,6 +564,7 @@ int main(void)
         TEST(test_members_are_accounts_and_keep_their_ids),
         TEST(test_who_may_do_what),
         TEST(test_other_refusals),
+        TEST(test_a_membership_counts_at_once_within_a_batch),
         TEST(test_a_public_channel_has_a_topic_and_no_members),
         TEST(test_a_batch_with_one_foreign_channel_stores_nothing),
         TEST(test_a_late_member_sees_nothing_from_before),
