@@ -299,10 +299,18 @@ void tls_connection_destroy(struct tls_connection *connection)
     }
 }
 
+/* SSL_get_error() needs an empty queue. Clearing it visits every slot, even if it is empty. */
+static void forget_errors(void)
+{
+    if (ERR_peek_error() != 0) {
+        ERR_clear_error();
+    }
+}
+
 static ssize_t receive(struct tls_connection *connection, void *data, size_t size)
 {
     size_t count = 0;
-    ERR_clear_error();
+    forget_errors();
     errno = 0;
     int rc = SSL_read_ex(connection->ssl, data, size, &count);
     bool is_socket_empty = errno == EAGAIN;
@@ -355,7 +363,7 @@ ssize_t tls_receive(struct tls_connection *connection, void *data, size_t size)
 static ssize_t send_record(struct tls_connection *connection, const void *data, size_t size)
 {
     size_t count = 0;
-    ERR_clear_error();
+    forget_errors();
     int rc = SSL_write_ex(connection->ssl, data, size, &count);
     int error = rc == 1 ? SSL_ERROR_NONE : SSL_get_error(connection->ssl, rc);
     switch (error) {
