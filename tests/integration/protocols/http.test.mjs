@@ -249,7 +249,7 @@ describe('HTTP', () => {
   test('the service worker is one file, so a start checks only one', async () => {
     const { text } = await exchange(leader, '/service_worker.js');
     assert.doesNotMatch(text, /importScripts/);
-    for (const event of ['push', 'fetch']) assert.ok(text.includes(`addEventListener('${event}'`), event);
+    for (const event of ['push', 'fetch']) assert.ok(text.includes(`addEventListener("${event}"`), event);
   });
 
   test('a file that is known already is 304', async () => {
