@@ -34,6 +34,7 @@ struct inverter {
     struct mapped_space lists;
     struct buf text;
     struct buf stem;
+    size_t word_stems_offset; /* of the word that is being stemmed */
     int error;
 };
 
@@ -68,6 +69,11 @@ static void keep_stem(void *context, const struct stem *stem)
         inverter->error = ERR_NOMEM;
         return;
     }
+    for (size_t at = inverter->word_stems_offset; at < inverter->stems.size; at += sizeof(id)) {
+        if (load_u32(inverter->stems.data + at) == id) {
+            return; /* another language has the same */
+        }
+    }
     buf_append_u32(&inverter->stems, id);
 }
 
@@ -75,7 +81,7 @@ static void keep_stem(void *context, const struct stem *stem)
 static uint32_t find_stems(struct inverter *inverter, struct bytes word)
 {
     struct buf *stems = &inverter->stems;
-    const size_t offset = stems->size;
+    const size_t offset = inverter->word_stems_offset = stems->size;
     if (forms_walk_word(inverter->forms, word, keep_stem, inverter) != 0 || buf_failed(stems)) {
         inverter->error = ERR_NOMEM;
         return STEMS_NONE;
@@ -257,7 +263,7 @@ static int write_lists(struct inverter *inverter, struct postings_writer *out)
 
 int inverter_flush(struct inverter *inverter, struct postings_writer *out)
 {
-    const bool is_full = inverter->dictionary.count >= INVERTER_TERMS_MAX;
+    const bool is_full = inverter_is_full(inverter);
     const int rc = write_lists(inverter, out);
     inverter->posting_count = inverter->document_count = 0;
     if (is_full) {

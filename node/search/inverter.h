@@ -24,7 +24,7 @@ int inverter_add(struct inverter *inverter, uint64_t ordinal, const struct conte
 uint32_t inverter_count(const struct inverter *inverter);
 bool inverter_is_full(const struct inverter *inverter);
 /* Calls postings_add() for each term, and forgets the documents. It keeps the words and their
- * stems, unless there are INVERTER_TERMS_MAX. Errors: those of database.h. */
+ * stems, unless it is full. Errors: those of database.h. */
 int inverter_flush(struct inverter *inverter, struct postings_writer *out);
 /* Frees what it has kept. It must have no documents. */
 void inverter_release(struct inverter *inverter);

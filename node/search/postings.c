@@ -4,9 +4,15 @@
 #include "base/check.h"
 #include "base/errors.h"
 
+#include <assert.h>
 #include <sys/param.h>
 
 #define NUMBER_BYTES_MAX 3
+
+static_assert(SHARD_DOCUMENTS_MAX < 1u << 7 * NUMBER_BYTES_MAX, "a gap fits a number");
+static_assert(2 + POSTINGS_TERM_BYTES_MAX + NUMBER_BYTES_MAX + POSTINGS_COPY_BYTES <=
+                  POSTINGS_CHUNK_BYTES,
+              "the writer's chunk has space for the longest entry");
 
 static size_t bitmap_bytes(struct segment segment)
 {

@@ -14,11 +14,11 @@
 #include "search/segments.h"
 
 #define POSTINGS_TERM_BYTES_MAX 66 /* a stem with its mark */
-#define POSTINGS_CHUNK_BYTES \
-    3968 /* fills a page, with its key. A longer entry is a chunk of its own */
 #define POSTINGS_LIST_BYTES_MAX (SHARD_DOCUMENTS_MAX / 8)
-#define POSTINGS_COPY_BYTES \
-    16 /* bytes are copied in such blocks, so buffers have that many to spare */
+/* This fills a page, with its key. A longer entry is a chunk of its own. */
+#define POSTINGS_CHUNK_BYTES 3968
+/* Bytes are copied in such blocks, so buffers have that many to spare. */
+#define POSTINGS_COPY_BYTES 16
 
 struct postings_term {
     uint8_t size;

@@ -277,23 +277,22 @@ static size_t fold_sign(struct folder *folder, const uint8_t *text, size_t size)
 /* What a byte is to fold_plain_text(). IS_DIGIT is the bit above IS_V. */
 enum { IS_LETTER = 1, IS_V = 2, IS_DIGIT = 4, IS_SPECIAL = 8 };
 
-static const uint8_t *plain_kinds(void)
-{
-    static _Thread_local uint8_t kinds[UINT8_MAX + 1];
-    for (unsigned byte = 0; kinds[UINT8_MAX] == 0; byte++) {
-        kinds[byte] = (is_ascii_letter((uint8_t)byte) ? IS_LETTER : 0) |
-                      ((byte | 0x20) == 'v' ? IS_V : 0) |
-                      (byte >= '0' && byte <= '9' ? IS_DIGIT : 0) |
-                      (byte >= 0x80 || byte == '+' || byte == '#' ? IS_SPECIAL : 0);
-    }
-    return kinds;
-}
+#define KIND(byte)                                                             \
+    ((byte) >= '0' && (byte) <= '9'                     ? IS_LETTER | IS_DIGIT \
+     : ((byte) | 0x20) == 'v'                           ? IS_LETTER | IS_V     \
+     : ((byte) | 0x20) >= 'a' && ((byte) | 0x20) <= 'z' ? IS_LETTER            \
+     : (byte) >= 0x80 || (byte) == '+' || (byte) == '#' ? IS_SPECIAL           \
+                                                        : 0)
+#define KINDS_4(at) KIND(at), KIND((at) + 1), KIND((at) + 2), KIND((at) + 3)
+#define KINDS_16(at) KINDS_4(at), KINDS_4((at) + 4), KINDS_4((at) + 8), KINDS_4((at) + 12)
+#define KINDS_64(at) KINDS_16(at), KINDS_16((at) + 16), KINDS_16((at) + 32), KINDS_16((at) + 48)
+
+static const uint8_t kinds[] = {KINDS_64(0), KINDS_64(64), KINDS_64(128), KINDS_64(192)};
 
 /* Folds a whole text without a branch for each word, which is several times faster. Returns false,
  * and has appended nothing, if it may have a sign or a version, or has a character beyond ASCII. */
 static bool fold_plain_text(struct buf *out, struct bytes text)
 {
-    const uint8_t *kinds = plain_kinds();
     const uint8_t *data = text.data;
     const size_t start = out->size;
     uint8_t *at = buf_extend(out, text.size + 1);
