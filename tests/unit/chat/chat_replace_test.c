@@ -1,5 +1,5 @@
 /* The store is replaced by that of a snapshot, under readers and subscribers. */
-#include "chat_fixture.h"
+#include "private_fixture.h"
 
 #include "base/clock.h"
 #include "base/mailbox.h"
@@ -111,6 +111,24 @@ static void test_it_comes_to_the_same_as_applying(void **state)
     assert_int_equal(of_f.message_count, of_g.message_count);
     close_all(&f);
     close_all(&g);
+}
+
+static void test_a_member_that_the_new_store_lacks_cannot_send(void **state)
+{
+    struct fixture f, g;
+    fixture_open(&f);
+    fixture_open(&g);
+    DONE(&f, creation(ROOM, LIST("ann\0bob"), 0));
+    DONE(&g, creation(ROOM, LIST("ann\0bob"), 0));
+    DONE(&f, saying("bob", "m"));
+    DONE(&g, saying("bob", "m"));
+    DONE(&g, removal("bob", "bob"));
+    flush_all(&g);
+    chat_destroy(g.chat);
+    buf_finish(&g.encoded);
+    assert_int_equal(chat_replace_store(f.chat, g.store), 0);
+    assert_int_equal(apply(&f, saying("bob", "m")).outcome, COMMAND_CHANNEL_NOT_FOUND);
+    close_all(&f);
 }
 
 static void test_a_store_that_cannot_be_read_changes_nothing(void **state)
@@ -257,6 +275,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_new_store_takes_the_place_of_all_that_was),
         cmocka_unit_test(test_it_comes_to_the_same_as_applying),
+        cmocka_unit_test(test_a_member_that_the_new_store_lacks_cannot_send),
         cmocka_unit_test(test_a_store_that_cannot_be_read_changes_nothing),
         cmocka_unit_test(test_the_old_store_stays_open_while_it_is_held),
         cmocka_unit_test(test_subscriptions_look_again_whether_they_wait_or_read),
