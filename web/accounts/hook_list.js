@@ -6,6 +6,7 @@ import { CALL_OPTIONS, button, describe, field, input } from '../lib/forms.js';
 import { askAndDo } from '../lib/question.js';
 import { whenConnected } from '../lib/connection.js';
 import { sentences, t, tParts, tn } from '../languages/translate.js';
+import { explainWrite } from '../lib/errors.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Hook} Hook */
@@ -140,7 +141,7 @@ export class HookList {
     try {
       await this.#client.call('DeleteHook', { hookId }, CALL_OPTIONS);
     } catch (/** @type {any} */ error) {
-      setText(this.#problem, sentences(t('It was not removed.'), describe(error)));
+      setText(this.#problem, explainWrite(t('It was not removed.'), error, describe(error)));
       this.#problem.hidden = error.reason === 'HOOK_NOT_FOUND';
     }
     await this.load();

@@ -6,6 +6,7 @@ import { section } from '../lib/tabbed_dialog.js';
 import { DAY_MS, timeText } from '../lib/times.js';
 import { whenConnected } from '../lib/connection.js';
 import { sentences, t, tn } from '../languages/translate.js';
+import { explainWrite } from '../lib/errors.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
 /** @typedef {import('../raftogram.js').Token} Token */
@@ -84,7 +85,7 @@ export class TokenList {
       await this.#client.call('RevokeToken', { tokenId }, CALL_OPTIONS);
     } catch (/** @type {any} */ error) {
       if (error.reason !== 'TOKEN_NOT_FOUND') {
-        setText(this.#status, sentences(t('It was not revoked.'), describe(error)));
+        setText(this.#status, explainWrite(t('It was not revoked.'), error, describe(error)));
         return;
       }
     }

@@ -1,8 +1,7 @@
 // The direct conversation with an assistant, where each message begins a thread, and a bot's status in any thread.
 import { lineOf } from '../blocks/inline.js';
-import { sentences, t } from '../languages/translate.js';
+import { t } from '../languages/translate.js';
 import { icon, make, part, perFrame, setText } from '../lib/dom.js';
-import { explain } from '../lib/format.js';
 import { memory } from '../lib/memory.js';
 import { isPlain } from '../lib/story.js';
 import { threadHash, threadInAddress } from '../messages/message_rows.js';
@@ -10,6 +9,7 @@ import { labelOf } from '../people/channel_names.js';
 import { isEqual } from '../store/effects.js';
 import { WaitingRead } from '../streams/waiting_read.js';
 import { AssistantBar } from './assistant_bar.js';
+import { explainWrite } from '../lib/errors.js';
 
 /** @typedef {import('../raftogram.js').Methods['GetAssistantThreads'][1]} Response */
 /** @typedef {import('../raftogram.js').StoredMessage} Message */
@@ -150,7 +150,7 @@ export class Assistants {
       const { rootSequence } = await client.call('StartAssistantThread', { channelId, contextChannelId: this.#contextId, clientMessageId: `${Date.now()}-${Math.random()}` }, { retry: true });
       if (channelId === this.#channelId) window.location.hash = threadHash(channelId, Number(rootSequence));
     } catch (/** @type {any} */ error) {
-      composer.tell(place, sentences(t('The new chat was not started.'), explain(error)));
+      composer.tell(place, explainWrite(t('The new chat was not started.'), error));
     }
     this.#newChat.ariaDisabled = null;
   }

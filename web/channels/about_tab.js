@@ -14,6 +14,7 @@ import { openPolicy } from '../policy/policy_dialog.js';
 import { policyText, refusalOf } from '../policy/rules.js';
 import { watch } from '../store/effects.js';
 import { sentences, t, tParts } from '../languages/translate.js';
+import { explainWrite } from '../lib/errors.js';
 
 /** @typedef {import('./details.js').Details} Details */
 /** @typedef {import('./details.js').Channel} Channel */
@@ -157,7 +158,7 @@ function choicesPart(details, opened) {
     const choice = button('', () => {
       problem.hidden = true;
       run(details, channel).catch((error) => {
-        setText(problem, sentences(t('That did not work.'), describe(error)));
+        setText(problem, explainWrite(t('That did not work.'), error, describe(error)));
         problem.hidden = false;
         problem.scrollIntoView({ block: 'nearest' });
       });

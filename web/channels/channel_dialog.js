@@ -3,11 +3,12 @@
 import { Status } from '../raftogram.js';
 import { part, setText } from '../lib/dom.js';
 import { acquit, isFilled } from '../lib/fields.js';
-import { ID_BYTES_MAX, explain, slug } from '../lib/format.js';
+import { ID_BYTES_MAX, slug } from '../lib/format.js';
 import { button as makeButton } from '../lib/forms.js';
 import { isNameAgreed } from './namesakes.js';
 import { PeoplePicker } from '../people/people_picker.js';
 import { sentences, t } from '../languages/translate.js';
+import { explainWrite } from '../lib/errors.js';
 
 const CALL_OPTIONS = { retry: true, timeoutMs: 20000 };
 const PRIVATE_NAME_BYTES_MAX = 256;
@@ -127,7 +128,7 @@ export class ChannelDialog {
       }
     } catch (/** @type {any} */ problem) {
       const isInTrash = problem.reason === 'CHANNEL_IN_TRASH';
-      setText(this.#error, sentences(failure, explain(problem), isInTrash && t('Choose another id, or bring that one back with its messages.')));
+      setText(this.#error, sentences(explainWrite(failure, problem), isInTrash && t('Choose another id, or bring that one back with its messages.')));
       if (isInTrash) this.#error.append(' ', makeButton(t('Restore it'), () => this.#restore(channelId), 'text-button'));
       this.#error.hidden = false;
     }
@@ -142,7 +143,7 @@ export class ChannelDialog {
     } catch (/** @type {any} */ problem) {
       const isRefused = problem.reason === 'CHANNEL_NOT_FOUND' || problem.code === Status.PERMISSION_DENIED;
       this.#id.focus(); // the button goes
-      setText(this.#error, isRefused ? t('You cannot restore that channel. Ask an admin, or choose another id.') : sentences(t('The channel was not restored.'), explain(problem)));
+      setText(this.#error, isRefused ? t('You cannot restore that channel. Ask an admin, or choose another id.') : explainWrite(t('The channel was not restored.'), problem));
     }
   }
 }

@@ -3,14 +3,15 @@
 import { confirmed } from '../lib/confirm.js';
 import { make, setText } from '../lib/dom.js';
 import { acquit, isFilled } from '../lib/fields.js';
-import { byteCount, explain } from '../lib/format.js';
+import { byteCount } from '../lib/format.js';
 import { isGuest } from '../guests/guests.js';
 import { countText, scanHistory } from '../messages/history_scan.js';
 import { hookSettings } from './hook_settings.js';
 import { isNameAgreed } from './namesakes.js';
 import { whenConnected } from '../lib/connection.js';
 import { held } from '../lib/held_calls.js';
-import { commaList, sentences, t, tn } from '../languages/translate.js';
+import { commaList, t, tn } from '../languages/translate.js';
+import { explainWrite } from '../lib/errors.js';
 
 const CALL_MS = 20000;
 
@@ -123,7 +124,7 @@ export class ChannelSettings {
   }
 
   #fail(error) {
-    setText(this.#problem, sentences(t('That did not work.'), explain(error)));
+    setText(this.#problem, explainWrite(t('That did not work.'), error));
     this.#problem.hidden = false;
     this.#problem.scrollIntoView({ block: 'nearest' });
   }

@@ -6,6 +6,7 @@ import { held } from '../lib/held_calls.js';
 import { isProvisional } from '../people/new_directs.js';
 import { promptly } from '../lib/connection.js';
 import { sentences, t } from '../languages/translate.js';
+import { explainWrite } from '../lib/errors.js';
 
 /**
  * The box in which a text was entered.
@@ -106,7 +107,7 @@ export class CommandRunner {
       try {
         await this.#run(found.command, (found.command.botId ? commandIn(box.written) ?? found : found).rest, box);
       } catch (/** @type {any} */ error) {
-        box.tell(sentences(t('{command} did not work.', { command: `/${found.command.name}` }), explain(error), t('Nothing was posted.')));
+        box.tell(explainWrite(t('{command} did not work.', { command: `/${found.command.name}` }), error, sentences(explain(error), t('Nothing was posted.'))));
       }
       this.#running.delete(text);
     }

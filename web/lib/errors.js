@@ -91,7 +91,8 @@ export function throwForManager(error) {
 }
 
 /** @type {(message: string) => string} The messages of a node or a browser may lack a capital and a period. */
-export const asSentence = (message) => isolate(message.replace(/^[a-z](?=[a-z’']*[ ,:])/, (first) => first.toUpperCase()).replace(/[^\p{Sentence_Terminal}…\p{Cf}](?=\p{Cf}*$)/u, '$&.'));
+export const asSentence = (message) =>
+  isolate(/[\p{Sentence_Terminal}…]\p{Cf}*$/u.test(message) ? message : `${message.replace(/^[a-z](?=[a-z’']*[ ,:])/, (first) => first.toUpperCase())}.`);
 
 /** @type {(summary: string, message: string) => string} A node's messages are in English. */
 export const withNodeMessage = (summary, message) => sentences(language !== 'en' && summary, asSentence(message));
@@ -107,3 +108,10 @@ export function explain({ reason = '', code, message = '' }) {
   if (!message || !DETAILED_CODES.includes(code) || CODE_IN_TEXT.test(message)) return summary;
   return code === undefined ? asSentence(message) : t(`|${reason}`) || withNodeMessage(summary, message); // not translated: scripts/languages/reasons.mjs
 }
+
+/**
+ * Explains a write that has failed. If it may have been stored, nothing claims that it was not.
+ * @param {string} failure says what has not happened
+ * @param {{reason?: string, code?: number, message?: string, outcomeUnknown?: boolean}} error
+ */
+export const explainWrite = (failure, error, reason = explain(error)) => (error.outcomeUnknown ? UNKNOWN_OUTCOME : sentences(failure, reason));

@@ -4,13 +4,13 @@ import { alertWith } from '../compose/send_alerts.js';
 import { confirmed } from '../lib/confirm.js';
 import { WAITING } from '../lib/connection.js';
 import { make } from '../lib/dom.js';
-import { explain } from '../lib/format.js';
 import { button } from '../lib/forms.js';
 import { EXPECTED_MS, LABELS, holdCalls } from '../lib/held_calls.js';
 import { memory } from '../lib/memory.js';
 import { watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
 import { sentences, t } from '../languages/translate.js';
+import { explainWrite } from '../lib/errors.js';
 
 /** @typedef {{id: string, method?: string, label: string, isSent?: boolean}} Note all that is stored of a call; `label` is for other releases */
 
@@ -80,7 +80,7 @@ function notify({ method, label, isOfBot, isAnonymous, cancel }) {
     end(error) {
       own.delete(id);
       store();
-      if (isOfBot && element && error && error.reason !== 'CANCELLED') alertWith(about(label, sentences(t('That did not work.'), explain(error)))); // the user may be elsewhere by now
+      if (isOfBot && element && error && error.reason !== 'CANCELLED') alertWith(about(label, explainWrite(t('That did not work.'), error))); // the user may be elsewhere by now
     },
   };
 }

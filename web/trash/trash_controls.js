@@ -1,9 +1,9 @@
 // The trash as the chat offers it: deleting with an undo, and the list. Its dialogs load on demand.
-import { explain } from '../lib/errors.js';
+import { explainWrite } from '../lib/errors.js';
 import { onDemand } from '../lib/on_demand.js';
 import { labelOf } from '../people/channel_names.js';
 import { deleteForGood, restoreChannel, trashChannel } from './trash.js';
-import { sentences, t } from '../languages/translate.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Channel} Channel */
 /**
@@ -40,7 +40,7 @@ export class TrashControls {
     const channel = { channelId, label: labelOf({ name: channels.nameOf(channelId), isPrivate }) };
     if (!conversations.allows('trash', channelId)) return await deleteForGood(client, channel) !== '';
     const outcome = await trashChannel(client, channel);
-    const undo = () => this.restore(channelId).catch((error) => tell(sentences(t('The channel was not restored.'), explain(error)), undo));
+    const undo = () => this.restore(channelId).catch((error) => tell(explainWrite(t('The channel was not restored.'), error), undo));
     if (outcome === 'trashed') tell(isPrivate ? t('The channel is in the trash.') : t('{channel} is in the trash.', { channel: channel.label }), undo);
     return outcome !== '';
   }

@@ -1,9 +1,20 @@
 // The web UI's words for errors whose status code alone would mislead.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { explain } from '../../../web/lib/errors.js';
+import { explain, explainWrite } from '../../../web/lib/errors.js';
 import { Status } from '../../../web/raftogram.js';
 
 test('a webhook to a host that is not listed is not blamed on the permissions of its creator', () => {
   assert.match(explain({ reason: 'HOST_NOT_ALLOWED', code: Status.PERMISSION_DENIED }), /webhooks\.allowed_hosts/);
+});
+
+test('a write that may have been stored is not said to have failed', () => {
+  const lost = { reason: 'CONNECTION_LOST', code: Status.UNAVAILABLE, outcomeUnknown: true };
+  assert.equal(explainWrite('Not made.', lost), 'The server did not respond, so it may or may not have worked.');
+  assert.equal(explainWrite('Not made.', { reason: 'CHANNEL_ARCHIVED' }), 'Not made. The channel is archived.');
+});
+
+test('a message becomes a sentence, and a sentence keeps the username that begins it', () => {
+  assert.equal(explain(new Error('the name is too long')), 'The name is too long.');
+  assert.equal(explain(new Error('cat has left.')), 'cat has left.');
 });
