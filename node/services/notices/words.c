@@ -48,9 +48,12 @@ static bool is_ordinary(struct bytes name)
     for (size_t size; (size = bytes_utf8_character(name)) > 0; count++) {
         const uint32_t point = text_code_point((struct bytes){name.data, size});
         const bool is_sign = (point >= 0x2000 && point < 0x3040) || point >= 0xfb00;
+        /* An apostrophe, and the space and the letters among the CJK symbols, as in 佐々木. */
+        const bool is_in_names =
+            point == 0x2019 || point == 0x3000 || (point >= 0x3005 && point <= 0x3007);
         const bool is_plain = point > 0 && point < 0x80 &&
                               (isalnum((int)point) || strchr(" .'_-", (int)point) != NULL);
-        if (point < 0xc0 ? !is_plain : is_sign && point != 0x2019) {
+        if (point < 0xc0 ? !is_plain : is_sign && !is_in_names) {
             return false;
         }
         name = (struct bytes){(const uint8_t *)name.data + size, name.size - size};

@@ -49,12 +49,27 @@ static void test_plurals_follow_cldr_and_values_stay_text(void **state)
     buf_finish(&out);
 }
 
+static void test_a_name_does_not_turn_a_text_around(void **state)
+{
+    (void)state;
+    const struct language arabic = {.is_right_to_left = true, .entries = LANGUAGE_ENGLISH->entries};
+    struct buf out = {0};
+    TRANSLATE(&out, LANGUAGE_ENGLISH, "{a} {a}", "a", "عمر");
+    TRANSLATE(&out, LANGUAGE_ENGLISH, ", {a}", "a", "عمر");
+    assert_string_equal(buf_text(&out), "\u200eعمر عمر, عمر");
+    buf_reset(&out);
+    TRANSLATE(&out, &arabic, "{a} {b}", "a", "#x", "b", "“Q3!” (y)");
+    assert_string_equal(buf_text(&out), "\u200f\u200e#x \u200e“Q3!”\u200e (y)");
+    buf_finish(&out);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_only_well_formed_tags_pass),
         cmocka_unit_test(test_a_header_gives_its_first_shipped_language),
         cmocka_unit_test(test_plurals_follow_cldr_and_values_stay_text),
+        cmocka_unit_test(test_a_name_does_not_turn_a_text_around),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
