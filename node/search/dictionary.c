@@ -22,7 +22,7 @@ static uint64_t head_of(struct bytes term)
 /* Returns nothing for a term that its head holds. */
 static struct bytes text_at(const struct dictionary *dictionary, uint32_t offset)
 {
-    const uint8_t *texts = dictionary->texts.data;
+    const uint8_t *texts = dictionary->texts;
     return offset != 0 ? (struct bytes){texts + offset, texts[offset - 1]} : (struct bytes){0};
 }
 
@@ -65,12 +65,17 @@ static int add(struct dictionary *dictionary, struct bytes term, uint64_t head)
 {
     struct dictionary_entry entry = {.head = head};
     if (term.size > HEAD_BYTES) {
-        buf_append_byte(&dictionary->texts, (uint8_t)term.size);
-        entry.text_offset = (uint32_t)dictionary->texts.size;
-        buf_append(&dictionary->texts, term.data, term.size);
+        while (dictionary->text_bytes + 1 + term.size > dictionary->text_capacity) {
+            if (mapped_grow((void *)&dictionary->texts, &dictionary->text_capacity, 1) != 0) {
+                return ERR_NOMEM;
+            }
+        }
+        dictionary->texts[dictionary->text_bytes] = (uint8_t)term.size;
+        entry.text_offset = (uint32_t)dictionary->text_bytes + 1;
+        memcpy(dictionary->texts + entry.text_offset, term.data, term.size);
+        dictionary->text_bytes += 1 + term.size;
     }
-    if (buf_failed(&dictionary->texts) ||
-        MAPPED_RESERVE(&dictionary->entries, dictionary->count, &dictionary->capacity) != 0) {
+    if (MAPPED_RESERVE(&dictionary->entries, dictionary->count, &dictionary->capacity) != 0) {
         return ERR_NOMEM;
     }
     dictionary->entries[dictionary->count++] = entry;
@@ -186,6 +191,6 @@ void dictionary_finish(struct dictionary *dictionary)
 {
     mapped_free(dictionary->entries, dictionary->capacity * sizeof(*dictionary->entries));
     mapped_free(dictionary->buckets, dictionary->bucket_count * sizeof(*dictionary->buckets));
-    buf_finish(&dictionary->texts);
+    mapped_free(dictionary->texts, dictionary->text_capacity);
     *dictionary = (struct dictionary){0};
 }

@@ -20,7 +20,9 @@ struct dictionary {
     uint32_t *buckets; /* an id plus 1; 0: free */
     size_t bucket_count;
     uint64_t secret; /* of the hash */
-    struct buf texts;
+    uint8_t *texts;
+    size_t text_bytes;
+    size_t text_capacity;
 };
 
 struct dictionary_key {

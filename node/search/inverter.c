@@ -187,6 +187,7 @@ uint32_t inverter_count(const struct inverter *inverter)
 bool inverter_is_full(const struct inverter *inverter)
 {
     return inverter->dictionary.count >= INVERTER_TERMS_MAX ||
+           inverter->dictionary.text_bytes >= INVERTER_TEXT_BYTES_MAX ||
            inverter->posting_count >= INVERTER_POSTINGS_MAX;
 }
 

@@ -6,8 +6,10 @@
 #include "chat/messages/content.h"
 #include "search/postings.h"
 
-/* It is full with so many distinct terms, or postings. One document may exceed both. */
+/* It is full with so many distinct terms, bytes of them, or postings. One document may exceed each.
+ */
 #define INVERTER_TERMS_MAX (1u << 18)
+#define INVERTER_TEXT_BYTES_MAX (4u << 20)
 #define INVERTER_POSTINGS_MAX (1u << 20)
 
 struct inverter;

@@ -2,6 +2,7 @@
 #include "search_fixture.h"
 
 #include "base/random.h"
+#include "base/unconst.h"
 #include "search/inverter.h"
 #include "search/merge.h"
 #include "search/words.h"
@@ -178,6 +179,24 @@ static void test_more_terms_than_the_inverter_holds_are_all_found(void **state)
     searching_close(&s);
 }
 
+static void test_long_words_fill_the_inverter_by_their_bytes(void **state)
+{
+    enum { WORD_BYTES = 63 };
+    struct inverter *inverter;
+    struct message *message = calloc(1, sizeof(*message) + WORD_BYTES + 1);
+    uint64_t text_bytes = 0;
+    message->payload_size = WORD_BYTES;
+    assert_int_equal(inverter_create((struct bytes){0}, &inverter), 0);
+    for (size_t i = 0; !inverter_is_full(inverter); i++) {
+        snprintf(unconst(message_payload(message).data), WORD_BYTES + 1, "%0*zu", WORD_BYTES, i);
+        assert_int_equal(
+            inverter_add(inverter, 1, &(struct content){.original = message}, &text_bytes), 0);
+    }
+    assert_in_range(inverter_count(inverter), 1000, INVERTER_TEXT_BYTES_MAX / WORD_BYTES);
+    inverter_destroy(inverter);
+    free(message);
+}
+
 /* Returns the error that ends a walk over all lists. */
 static int read_all(sqlite3 *database, struct segment segment)
 {
@@ -299,6 +318,7 @@ int main(void)
         cmocka_unit_test(test_large_commits_among_small_ones_leave_few_segments),
         cmocka_unit_test(test_a_term_is_not_taken_for_a_longer_one),
         cmocka_unit_test(test_more_terms_than_the_inverter_holds_are_all_found),
+        cmocka_unit_test(test_long_words_fill_the_inverter_by_their_bytes),
         cmocka_unit_test(test_a_malformed_chunk_is_an_error),
         cmocka_unit_test(test_a_missing_segment_is_damage),
         cmocka_unit_test(test_forms_are_found_beside_symbols_and_accents),
