@@ -103,7 +103,7 @@ test('a wrong password or a refusal by the provider changes nothing, and is expl
   assert.deepEqual(await findings(page, '#account-dialog'), []);
   await connect(PASSWORD);
   await click(page, 'Deny');
-  await seeAlert(/nothing has changed: .*access_denied/);
+  await seeAlert(/nothing has changed\. .*access_denied/);
   assert.equal(await team.subjectOf(await tokenOf(page)), 'ann');
 });
 
