@@ -36,27 +36,33 @@ static const char *value_of(struct bytes name, const char *const *values, const 
     return count;
 }
 
-/* Hebrew, Arabic, Syriac, Thaana and N'Ko are U+05C0 to U+07FF, which these bytes begin. */
-static bool begins_right_to_left(const char *text)
+/* Decides by the first letter. U+05C0 to U+07FF have Hebrew, Arabic, Syriac, Thaana and N'Ko. */
+static bool is_right_to_left(const char *text)
 {
-    return (uint8_t)text[0] >= 0xd7 && (uint8_t)text[0] <= 0xdf;
+    while (*text != '\0' && (uint8_t)*text < 0x80
+               ? !isalpha((unsigned char)*text)
+               : strncmp(text, OPENING_QUOTE, strlen(OPENING_QUOTE)) == 0) {
+        text += (uint8_t)*text < 0x80 ? 1 : strlen(OPENING_QUOTE);
+    }
+    return (uint8_t)*text >= 0xd7 && (uint8_t)*text <= 0xdf;
 }
 
 /* In a right-to-left text, "#general" must keep its sign in front, and a Latin name its quotes. */
 static void append_value(struct buf *out, const struct language *language, const char *value)
 {
-    const bool is_quoted = strncmp(value, OPENING_QUOTE, strlen(OPENING_QUOTE)) == 0;
-    const size_t sign_size = is_quoted ? strlen(OPENING_QUOTE) : value[0] == '#' || value[0] == '@';
-    if (language->is_right_to_left && sign_size > 0 && isalnum((unsigned char)value[sign_size])) {
-        const char *closing = is_quoted ? strstr(value, CLOSING_QUOTE) : NULL;
+    const char *opening = strstr(value, OPENING_QUOTE);
+    const bool has_quotes =
+        language->is_right_to_left && opening != NULL && !is_right_to_left(opening);
+    const bool has_sign = (value[0] == '#' || value[0] == '@') && isalnum((unsigned char)value[1]);
+    if ((language->is_right_to_left && has_sign) || (has_quotes && opening == value)) {
         buf_append_text(out, LEFT_TO_RIGHT_MARK);
-        if (closing != NULL) {
-            buf_append(out, value, (size_t)(closing - value));
-            buf_append_text(out, CLOSING_QUOTE LEFT_TO_RIGHT_MARK);
-            value = closing + strlen(CLOSING_QUOTE);
-        }
     }
-    buf_append_text(out, value);
+    const char *rest = value; /* after the last closing quote */
+    for (const char *at; has_quotes && (at = strstr(rest, CLOSING_QUOTE)) != NULL;) {
+        rest = at + strlen(CLOSING_QUOTE);
+    }
+    buf_printf(out, "%.*s%s%s", (int)(rest - value), value, rest != value ? LEFT_TO_RIGHT_MARK : "",
+               rest);
 }
 
 /* People copy ids and addresses out of mails, so a direction mark stands only where it is needed,
@@ -78,7 +84,7 @@ static void fill(struct buf *out, const struct language *language, const char *p
         const char *name = pattern + size + 1;
         const char *value = value_of((struct bytes){name, (size_t)(end - name)}, values, count);
         if (!language->is_right_to_left && pattern == first && size == 0 &&
-            begins_right_to_left(value)) {
+            is_right_to_left(value)) {
             buf_append_text(out, LEFT_TO_RIGHT_MARK);
         }
         append_value(out, language, value);

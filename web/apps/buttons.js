@@ -1,13 +1,13 @@
 // Draws the buttons of a bot's message, with the state of the user's presses.
-import { sentences, t } from '../languages/translate.js';
+import { t } from '../languages/translate.js';
 import { withVisibleControls } from '../lib/bidi.js';
 import { confirmed } from '../lib/confirm.js';
 import { make, setText } from '../lib/dom.js';
-import { explain } from '../lib/format.js';
 import { messageKey } from './interactions.js';
 import { nameText } from '../people/names.js';
 import { tab } from '../store/state.js';
 import { WAITING } from '../lib/connection.js';
+import { explainWrite } from '../lib/errors.js';
 
 /** @typedef {import('../raftogram.js').StoredMessage} StoredMessage */
 /** @typedef {import('./interactions.js').Interaction} Interaction */
@@ -24,7 +24,7 @@ export const isPending = (interaction) => interaction?.state === 'sending' || in
  * @param {Pick<Interaction, 'state' | 'botId' | 'error'>} interaction
  */
 export function progressOf({ state, botId, error }) {
-  if (state === 'failed') return sentences(t('That did not work.'), explain(error));
+  if (state === 'failed') return explainWrite(t('That did not work.'), error);
   if (state === 'sending' && !tab.isConnected) return WAITING;
   if (state === 'silent') return t('{app} has not responded yet. It may not be running.', { app: nameText(botId) });
   return state === 'answered' ? '' : t('Waiting for {app}…', { app: nameText(botId) });

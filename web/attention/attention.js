@@ -2,9 +2,8 @@
 // This file has their state and their buttons; panels and dialogs load on demand. Without an account, or until all
 // nodes are upgraded, `isOn` is false: the sidebar then lists every channel, and settings stay in the browser.
 import { isPassing } from '../raftogram.js';
-import { sentences, t, tn } from '../languages/translate.js';
+import { t, tn } from '../languages/translate.js';
 import { part, setText } from '../lib/dom.js';
-import { explain } from '../lib/format.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { isGuest } from '../guests/guests.js';
 import { memory } from '../lib/memory.js';
@@ -14,6 +13,7 @@ import { afterChange, derive, follow, signal, watch } from '../store/effects.js'
 import { place, session, slices, tab } from '../store/state.js';
 import { actions } from '../store/actions.js';
 import { overrides } from '../store/overrides.js';
+import { explainWrite } from '../lib/errors.js';
 
 /** @typedef {import('../raftogram.js').Channel & {isJoined?: boolean}} Channel */
 /**
@@ -161,7 +161,7 @@ export class Attention {
     try {
       await action();
     } catch (/** @type {any} */ error) {
-      setText(part('change-error-text'), sentences(failure, explain(error)));
+      setText(part('change-error-text'), explainWrite(failure, error));
       part('change-error').hidden = false;
     }
   }

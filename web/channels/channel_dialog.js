@@ -8,7 +8,7 @@ import { button as makeButton } from '../lib/forms.js';
 import { isNameAgreed } from './namesakes.js';
 import { PeoplePicker } from '../people/people_picker.js';
 import { sentences, t } from '../languages/translate.js';
-import { explainWrite } from '../lib/errors.js';
+import { explain, explainWrite } from '../lib/errors.js';
 
 const CALL_OPTIONS = { retry: true, timeoutMs: 20000 };
 const PRIVATE_NAME_BYTES_MAX = 256;
@@ -112,7 +112,7 @@ export class ChannelDialog {
     const history = inputOf('channel-history').checked ? 'ALL' : 'SINCE_JOIN';
     button.disabled = true;
     this.#error.hidden = true;
-    let failure = t('The channel was not created.');
+    let created = '';
     try {
       const isAgreed = await isNameAgreed(this.#client, isPrivate ? { name } : { name, channelId }, t('Create anyway'), 'CreateChannel');
       if (isAgreed && isPrivate) {
@@ -121,14 +121,14 @@ export class ChannelDialog {
         this.#onCreated(channel, true);
       } else if (isAgreed) {
         const made = await this.#client.call('CreateChannel', { channelId, name }, CALL_OPTIONS);
-        failure = t('The channel was created, but new people do not join it.');
+        created = t('The channel was created, but new people do not join it.');
         if (isDefault) await this.#client.call('SetChannelDefault', { channelId: made.channelId, isDefault }, CALL_OPTIONS);
         this.#dialog.close();
         this.#onCreated({ channelId: made.channelId, name: made.name }, made.created);
       }
     } catch (/** @type {any} */ problem) {
       const isInTrash = problem.reason === 'CHANNEL_IN_TRASH';
-      setText(this.#error, sentences(explainWrite(failure, problem), isInTrash && t('Choose another id, or bring that one back with its messages.')));
+      setText(this.#error, sentences(created ? sentences(created, explain(problem)) : explainWrite(t('The channel was not created.'), problem), isInTrash && t('Choose another id, or bring that one back with its messages.')));
       if (isInTrash) this.#error.append(' ', makeButton(t('Restore it'), () => this.#restore(channelId), 'text-button'));
       this.#error.hidden = false;
     }

@@ -107,7 +107,7 @@ export class CommandRunner {
       try {
         await this.#run(found.command, (found.command.botId ? commandIn(box.written) ?? found : found).rest, box);
       } catch (/** @type {any} */ error) {
-        box.tell(explainWrite(t('{command} did not work.', { command: `/${found.command.name}` }), error, sentences(explain(error), t('Nothing was posted.'))));
+        box.tell(sentences(explainWrite(t('{command} did not work.', { command: `/${found.command.name}` }), error), !error.outcomeUnknown && t('Nothing was posted.')));
       }
       this.#running.delete(text);
     }

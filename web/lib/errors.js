@@ -92,7 +92,7 @@ export function throwForManager(error) {
 
 /** @type {(message: string) => string} The messages of a node or a browser may lack a capital and a period. */
 export const asSentence = (message) =>
-  isolate(/[\p{Sentence_Terminal}…]\p{Cf}*$/u.test(message) ? message : `${message.replace(/^[a-z](?=[a-z’']*[ ,:])/, (first) => first.toUpperCase())}.`);
+  message && isolate(/[\p{Sentence_Terminal}…]\p{Cf}*$/u.test(message) ? message : `${message.replace(/^[a-z](?=[a-z’']*[ ,:])/, (first) => first.toUpperCase())}.`);
 
 /** @type {(summary: string, message: string) => string} A node's messages are in English. */
 export const withNodeMessage = (summary, message) => sentences(language !== 'en' && summary, asSentence(message));
@@ -114,4 +114,5 @@ export function explain({ reason = '', code, message = '' }) {
  * @param {string} failure says what has not happened
  * @param {{reason?: string, code?: number, message?: string, outcomeUnknown?: boolean}} error
  */
-export const explainWrite = (failure, error, reason = explain(error)) => (error.outcomeUnknown ? UNKNOWN_OUTCOME : sentences(failure, reason));
+export const explainWrite = (failure, error, reason = explain(error)) =>
+  sentences(error.outcomeUnknown ? !reason.includes(UNKNOWN_OUTCOME) && t('It may or may not have worked.') : failure, reason);

@@ -45,6 +45,7 @@ static void append_quoted(struct buf *out, const char *label, struct bytes name)
 static bool is_ordinary(struct bytes name)
 {
     size_t count = 0;
+    size_t blanks = 0; /* in a row; wide ones could push an id out of sight */
     for (size_t size; (size = bytes_utf8_character(name)) > 0; count++) {
         const uint32_t point = text_code_point((struct bytes){name.data, size});
         const bool is_sign = (point >= 0x2000 && point < 0x3040) || point >= 0xfb00;
@@ -53,7 +54,8 @@ static bool is_ordinary(struct bytes name)
             point == 0x2019 || point == 0x3000 || (point >= 0x3005 && point <= 0x3007);
         const bool is_plain = point > 0 && point < 0x80 &&
                               (isalnum((int)point) || strchr(" .'_-", (int)point) != NULL);
-        if (point < 0xc0 ? !is_plain : is_sign && !is_in_names) {
+        blanks = point == ' ' || point == 0x3000 || point == 0x3164 ? blanks + 1 : 0;
+        if (blanks > 1 || (point < 0xc0 ? !is_plain : is_sign && !is_in_names)) {
             return false;
         }
         name = (struct bytes){(const uint8_t *)name.data + size, name.size - size};

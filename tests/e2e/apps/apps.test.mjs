@@ -101,7 +101,7 @@ test('a command is completed and runs once through a retry, and its private answ
   await page.keyboard.type('api 7');
   failNext('RunCommand', true);
   await page.keyboard.press('Enter');
-  await see(page, '#composer-notice', '/deploy did not work');
+  await see(page, '#composer-notice', 'may or may not have worked');
   assert.equal(await page.inputValue('#composer-text'), '/deploy api 7');
   await page.keyboard.press('Enter');
   await see(page, '#messages .is-command', /\/deploy api 7.*Deploy bot.* has not responded/);

@@ -60,6 +60,10 @@ static void test_a_name_does_not_turn_a_text_around(void **state)
     buf_reset(&out);
     TRANSLATE(&out, &arabic, "{a} {b}", "a", "#x", "b", "“Q3!” (y)");
     assert_string_equal(buf_text(&out), "\u200f\u200e#x \u200e“Q3!”\u200e (y)");
+    buf_reset(&out);
+    TRANSLATE(&out, LANGUAGE_ENGLISH, "{a}", "a", "“1 عمر”");
+    TRANSLATE(&out, &arabic, ", {a} {b}", "a", "@cy “É”!”", "b", "“عمر”");
+    assert_string_equal(buf_text(&out), "\u200e“1 عمر”, \u200e@cy “É”!”\u200e “عمر”");
     buf_finish(&out);
 }
 
