@@ -55,9 +55,6 @@ COSTS = {
         Cost("watchers", "badge, p99 ms", "from a send to its unread badge, p99", "ms"),
     ],
     "growth": [
-        Cost("ids", "Publish, messages a second", "Publish with {ids:,} stored messages", "a second",
-             "in an empty cluster"),
-        Cost("channels", "the same over 10,000 channels", "Publish to 10,000 channels", "a second", "to one"),
         Cost("written", "bytes that a node writes for a message",
              "a node's disk writes for a message, with 2,000 a second to 25,000 channels", "bytes"),
     ],

@@ -31,7 +31,7 @@ test('the last action for a key is sent once, whichever tab has made it', async 
 test('a full queue takes only replacements', async () => {
   const { queue } = tabOf();
   for (let i = 0; i < ACTIONS_MAX; i += 1) await queue.submit('save', String(i), i);
-  await assert.rejects(queue.submit('save', 'more', 0), /too many/);
+  await assert.rejects(queue.submit('save', 'more', 0), /Too many/);
   await queue.submit('save', '0', 1);
 });
 

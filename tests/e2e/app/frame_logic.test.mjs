@@ -17,7 +17,7 @@ test('no documented error is explained by a code', () => {
       assert.doesNotMatch(explain({ reason, code: Status[status], message }), /[A-Z]{4}/, reason);
     }
   }
-  assert.equal(explain({ reason: 'INVALID_FIELD', code: 3, message: 'name is too long' }), 'name is too long');
+  assert.equal(explain({ reason: 'INVALID_FIELD', code: 3, message: 'name is too long' }), 'Name is too long.');
 });
 
 function clientWith(entries) {
