@@ -39,7 +39,7 @@ static void add_term(struct query *query, struct bytes term, bool is_prefix)
 static void add_terms(struct query *query, struct bytes word, bool is_prefix)
 {
     bool is_run = words_is_run(word);
-    struct bytes term;
+    struct bytes term = word;
     (void)words_next_term(&word, &term);
     /* A single character of a run is the beginning of a term. */
     add_term(query, term, is_run ? word.size == 0 : is_prefix);
