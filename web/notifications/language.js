@@ -14,11 +14,12 @@ export async function followLanguage(client) {
   const settings = await loadSettings(client, CALL_OPTIONS);
   let tag = settings.language; // absent on a node before 0.3.0
   const stored = storedTag();
-  if (tag === '' && stored && !stored.endsWith(ONLY_HERE)) {
+  const isUnsent = stored.endsWith(ONLY_HERE);
+  if (tag === '' && stored && !isUnsent) {
     tag = 'und'; // it was cleared on purpose
-  } else if (tag === '') {
+  } else if (tag === '' || (tag && isUnsent)) {
     const language = stored.replace(ONLY_HERE, '') || browserTags.find(catalogFor) || browserTags[0];
-    tag = (await client.call('SetNotifications', { settings: { ...settings, language }, isLanguageSuggestion: true }, CALL_OPTIONS)).settings?.language;
+    tag = (await client.call('SetNotifications', { settings: { ...settings, language }, isLanguageSuggestion: !tag }, CALL_OPTIONS)).settings?.language;
   }
   isFollowed = true;
   if (tag && storeTag(tag) && languageFor(tag) !== wantedLanguage && !document.querySelector('dialog:modal, textarea:focus:not(:placeholder-shown)')) window.location.reload();

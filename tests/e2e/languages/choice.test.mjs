@@ -95,7 +95,7 @@ test('a browser of another language gets English with English dates, and loads n
   assert.deepEqual(await page.evaluate(() => performance.getEntriesByType('resource').filter(({ name }) => /\/..\.json/.test(name))), []);
 });
 
-test('a choice that the cluster is too old for holds in this browser, and reaches the account later', async () => {
+test("a choice that the cluster is too old for holds in this browser, and later replaces another browser's language", async () => {
   const cyd = await scene.team.register((await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code, 'cyd');
   const page = await scene.open(cyd, '', { locale: 'de' });
   await page.waitForFunction(() => localStorage.getItem('raftogram.language'));
@@ -108,6 +108,11 @@ test('a choice that the cluster is too old for holds in this browser, and reache
   await speaks(page, 'fr');
   assert.equal(await languageOf(cyd), '');
   isOld = false;
+  await cyd.call('SetNotifications', { settings: { language: 'es' }, isLanguageSuggestion: true }, RETRY);
   await page.reload();
   await until('the stored language', async () => await languageOf(cyd) === 'fr');
+  await page.waitForFunction(() => localStorage.getItem('raftogram.language') === 'fr');
+  await cyd.call('SetNotifications', { settings: { language: 'ja' } }, RETRY);
+  await page.reload();
+  await speaks(page, 'ja');
 });
