@@ -20,7 +20,7 @@ import { Details } from './channels/details.js';
 import { directory } from './people/directory.js';
 import { startDrafts } from './drafts/drafts_start.js';
 import { byId, closeOnBackdrop, setText } from './lib/dom.js';
-import { explain } from './lib/format.js';
+import { explainWrite } from './lib/errors.js';
 import { groups } from './groups/known_groups.js';
 import { Login } from './accounts/login.js';
 import { memory } from './lib/memory.js';
@@ -70,7 +70,7 @@ import { actions } from './store/actions.js';
 import { forgetUnread, startUnread } from './unread/unread.js';
 import { scheduledChanged, startScheduled, withScheduler } from './scheduled/scheduled.js';
 import { startViews, withViews } from './views/views_start.js';
-import { commaList, sentences, t } from './languages/translate.js';
+import { commaList, t } from './languages/translate.js';
 
 export { memory, restore, store };
 
@@ -151,7 +151,7 @@ const outbox = new Outbox({
     const { kind, channelId } = entry;
     if (error.code === Status.PERMISSION_DENIED) client.refreshIdentity(); // a reloaded configuration is not announced
     if (kind) changeFailed(kind, error);
-    else if (channelId !== timeline.channelId) alertAbout(placeOfEntry(entry), entry.sendUnixMs ? sentences(t('Your message was not scheduled.'), explain(error)) : sentences(t('Your message was not sent.'), explain(error)));
+    else if (channelId !== timeline.channelId) alertAbout(placeOfEntry(entry), explainWrite(entry.sendUnixMs ? t('Your message was not scheduled.') : t('Your message was not sent.'), error));
   },
 });
 const channels = new Channels({
@@ -396,7 +396,7 @@ function change({ kind, text, targetSequence }) {
 // Reports it above the messages, because the user may be far from the outbox.
 function changeFailed(kind, error) {
   const failure = { EDIT: t('The edit was not stored.'), DELETE: t('The deletion was not stored.'), REACTION: t('The reaction was not stored.') }[kind];
-  setText(byId('change-error-text'), sentences(failure, explain(error)));
+  setText(byId('change-error-text'), explainWrite(failure, error));
   byId('change-error').hidden = false;
 }
 

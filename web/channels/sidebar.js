@@ -3,7 +3,7 @@
 import { group } from './arrangement.js';
 import { Arranger } from './arranger.js';
 import { part, perFrame, setText } from '../lib/dom.js';
-import { explain } from '../lib/format.js';
+import { explainWrite } from '../lib/errors.js';
 import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
 import { inPlace, watchPointer } from '../lib/pointer_watch.js';
@@ -12,7 +12,7 @@ import { SidebarSection, makeSectionElement } from './sidebar_section.js';
 import { computed, derive, flush, follow, signal, untracked, watch } from '../store/effects.js';
 import { place as open, tab } from '../store/state.js';
 import { actions } from '../store/actions.js';
-import { isRightToLeft, sentences, t } from '../languages/translate.js';
+import { isRightToLeft, t } from '../languages/translate.js';
 
 /** @typedef {import('./sidebar_section.js').Listed} Listed */
 /** @typedef {{section: SidebarSection, index: number}} Place of a row */
@@ -124,7 +124,7 @@ export class Sidebar {
     try {
       await this.arranger.change(...changes);
     } catch (/** @type {any} */ error) {
-      this.tell(sentences(t('Your sidebar was not changed.'), explain(error)));
+      this.tell(explainWrite(t('Your sidebar was not changed.'), error));
     }
   }
 

@@ -9,7 +9,7 @@
 // One with `sendUnixMs` is scheduled instead of sent, and blocks nothing if that fails.
 import { Status, isPassing, newClientMessageId } from '../raftogram.js';
 import { explainFileError } from '../files/file_words.js';
-import { explain } from '../lib/format.js';
+import { explain, explainWrite } from '../lib/errors.js';
 import { movedTo } from '../make_private/moves.js';
 import { OutboxStore } from './outbox_store.js';
 import { SenderLease } from './sender_lease.js';
@@ -17,7 +17,7 @@ import { wellFormed } from '../lib/text.js';
 import { UnsentFiles, copiesOf } from './unsent_files.js';
 import { isProvisional } from '../people/new_directs.js';
 import { UNHELD } from '../lib/held_calls.js';
-import { sentences, t } from '../languages/translate.js';
+import { t } from '../languages/translate.js';
 
 const ENTRIES_MAX = 200;
 const REUPLOADS_MAX = 2; // of a message whose files the cluster no longer has
@@ -411,7 +411,7 @@ export class Outbox {
   }
 
   #fail(entry, error) {
-    Object.assign(entry, { state: 'failed', note: sentences(t('Not sent.'), describe(error, entry)), reason: reasonOf(error), problem: '' });
+    Object.assign(entry, { state: 'failed', note: explainWrite(t('Not sent.'), error, describe(error, entry)), reason: reasonOf(error), problem: '' });
     this.#stopUploads(entry);
     return this.#keep(entry, { isUpdate: entry.isKept }); // another tab may have discarded it
   }

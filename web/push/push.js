@@ -1,7 +1,7 @@
 // Keeps this browser's push subscription in step with the switch for notifications and with the session, and says below
 // the switch whether notifications arrive with the tab closed. worker.js shows them.
 import { part, setText } from '../lib/dom.js';
-import { explain } from '../lib/format.js';
+import { explain, explainWrite } from '../lib/errors.js';
 import { memory } from '../lib/memory.js';
 import { tab } from '../store/state.js';
 import { overrides } from '../store/overrides.js';
@@ -167,7 +167,7 @@ export class Push {
     const number = this.#tests;
     const text = await this.#client.call('TestPush', { endpoint: this.#endpoint }).then(() => t('A test is on its way.'), (error) => {
       if (error.reason === 'PUSH_NOT_REGISTERED') return t('The push service has ended this subscription. Turn notifications off and on again.');
-      return error.reason === 'RATE_LIMITED' ? t('Wait 10 seconds before the next test.') : sentences(t('No test was sent.'), PROBLEMS[error.reason] ?? explain(error));
+      return error.reason === 'RATE_LIMITED' ? t('Wait 10 seconds before the next test.') : explainWrite(t('No test was sent.'), error, PROBLEMS[error.reason]);
     });
     if (this.#endpoint && number === this.#tests) this.#say(text);
   }

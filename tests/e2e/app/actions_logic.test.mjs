@@ -45,6 +45,16 @@ test('another cluster, old age and a quota are reported, and hold up nothing', a
   assert.deepEqual([tab.refused, tab.sent], [['CLUSTER_CHANGED', 'It has waited for more than 30 days.', 'TOO_MANY_PINS'], ['d']]);
 });
 
+test('a refusal keeps the doubt of an earlier attempt, and passes it to no other action', async (t) => {
+  t.mock.method(globalThis, 'setTimeout', (run) => { queueMicrotask(run); });
+  const tab = tabOf();
+  const refusals = [{ code: 7 }, { code: 7 }];
+  for (const key of 'ab') await tab.queue.submit('pin', key, key);
+  tab.errors.push({ code: 4, outcomeUnknown: true }, ...refusals);
+  await tab.connect();
+  assert.deepEqual(refusals.map(({ outcomeUnknown }) => outcomeUnknown), [true, undefined]);
+});
+
 test('an action that times out is deferred and repeated', async (t) => {
   t.mock.method(globalThis, 'setTimeout', (run) => { queueMicrotask(run); });
   const tab = Object.assign(tabOf(), { isUp: true, errors: [{ code: 4 }, { code: 14 }] });
