@@ -131,6 +131,10 @@ static int run_invite(struct cluster *cluster, const struct arguments *arguments
         complain("-all needs -unclaimed and -mail; see raftogramctl invite -h");
         return EXIT_USAGE;
     }
+    if (arguments->language != NULL && (arguments->options & OPTION(MAIL)) == 0) {
+        complain("-language needs -mail: the invite's page follows the browser");
+        return EXIT_USAGE;
+    }
     if ((arguments->options & OPTION(UNCLAIMED)) != 0) {
         if ((arguments->options & (OPTION(GUEST) | OPTION(CHANNELS) | OPTION(UNTIL))) != 0) {
             complain("-guest, -channels and -until are for new accounts, not for -unclaimed");

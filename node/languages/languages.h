@@ -44,6 +44,8 @@ void language_append_tags(struct buf *out);
 
 /* For a text without placeholders or a context. The result is static. */
 const char *language_text(const struct language *language, const char *text);
+/* Returns what separates this sentence from the next: nothing after a full-width period. */
+const char *language_space_after(const char *sentence);
 /* `arguments` has the text, then the name and the value of each placeholder, and then NULL. */
 void language_append(struct buf *out, const struct language *language,
                      const char *const *arguments);

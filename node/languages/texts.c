@@ -92,6 +92,14 @@ static void fill(struct buf *out, const struct language *language, const char *p
     }
 }
 
+const char *language_space_after(const char *sentence)
+{
+    static const char PERIOD[] = "。";
+    const size_t size = strlen(sentence);
+    return size >= strlen(PERIOD) && strcmp(sentence + size - strlen(PERIOD), PERIOD) == 0 ? ""
+                                                                                           : " ";
+}
+
 void language_append(struct buf *out, const struct language *language, const char *const *arguments)
 {
     fill(out, language, language_text(language, arguments[0]), arguments + 1, "");

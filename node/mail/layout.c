@@ -218,9 +218,11 @@ void mail_add_quote(struct mail *mail, struct bytes author, const char *when, st
 void mail_add_note(struct mail *mail, const char *text, const char *label, const char *url)
 {
     add_markup(mail, "", "<p class=\"small\" style=\"" SMALL_STYLE "\">");
-    add_line(mail, bytes_of_text(language_text(mail->language, text)));
+    const char *sentence = language_text(mail->language, text);
+    add_line(mail, bytes_of_text(sentence));
     if (url != NULL) {
-        add_markup(mail, " ", " ");
+        const char *space = language_space_after(sentence);
+        add_markup(mail, space, space);
         add_link(mail, bytes_of_text(language_text(mail->language, label)), url, LINK_STYLE);
     }
     add_markup(mail, "\r\n\r\n", "</p>\r\n");

@@ -112,7 +112,7 @@ static void add_dateline(struct letter *letter)
                                        : N_("Sent on {date}. Times are in {zone}."),
               "date", buf_text(&letter->title), "zone", zone);
     if (!letter->has_chosen_zone) {
-        buf_append_byte(&letter->text, ' ');
+        buf_append_text(&letter->text, language_space_after(buf_text(&letter->text)));
         TRANSLATE(&letter->text, letter->writer.language,
                   N_("Save your time zone in your profile, under Notifications."));
     }

@@ -23,6 +23,10 @@ test('no English is left in an invite, a digest, a reset or a notice', needsRela
   await team.call(team.root, 'CreateInvite', { userId: 'omar', isMailed: true });
   await team.call({}, 'Register', { code: codeIn(await omar.next(), 'invite'), userId: 'omar', password: PASSWORD });
   await omar.next();
+  const ken = await mailing.person('ken', { roles: ['person'], language: 'ja' });
+  await ken.call('SetNotifications', { settings: { language: 'ja' } });
+  await mailing.call('SendMessage', { channelId: 'a', payload: Buffer.from('@ken こんにちは') });
+  assert.doesNotMatch((await ken.next()).text, /。 /);
   for (const { headers, text, html } of relay.to(omar.email)) {
     assert.doesNotMatch(`${headers.subject} ${text}`.replace(DATA, ''), /[a-z]{2}/i);
     assert.match(html, /<html lang="ar" dir="rtl">/);

@@ -55,6 +55,10 @@ test('the unsubscribe page follows the browser', async () => {
   assert.doesNotMatch(text.split('<main>')[1].replace(/<.*?>/g, ''), /[a-z]/);
 });
 
+test('an invite without a mail takes no language', async () => {
+  assert.match((await ctl(['invite', '-language', 'de'], { code: 2 })).stderr, /-language needs -mail/);
+});
+
 test('init sets the language of mail and of search, and an added node inherits them', async () => {
   const dir = (tag) => join(pushing.team.cluster.dir, tag);
   const init = (tag, code) => ctl(['init', '-language', tag, dir(tag), 'n1=127.0.0.1'], { code });
