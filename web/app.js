@@ -20,7 +20,7 @@ import { Details } from './channels/details.js';
 import { directory } from './people/directory.js';
 import { startDrafts } from './drafts/drafts_start.js';
 import { byId, closeOnBackdrop, setText } from './lib/dom.js';
-import { explainWrite } from './lib/errors.js';
+import { explain, explainRefusal } from './lib/errors.js';
 import { groups } from './groups/known_groups.js';
 import { Login } from './accounts/login.js';
 import { memory } from './lib/memory.js';
@@ -150,8 +150,8 @@ const outbox = new Outbox({
   onRefused: (entry, error) => {
     const { kind, channelId } = entry;
     if (error.code === Status.PERMISSION_DENIED) client.refreshIdentity(); // a reloaded configuration is not announced
-    if (kind) changeFailed(kind, error);
-    else if (channelId !== timeline.channelId) alertAbout(placeOfEntry(entry), explainWrite(entry.sendUnixMs ? t('Your message was not scheduled.') : t('Your message was not sent.'), error));
+    if (kind) changeFailed(entry, error);
+    else if (channelId !== timeline.channelId) alertAbout(placeOfEntry(entry), explainRefusal(entry.sendUnixMs ? t('Your message was not scheduled.') : t('Your message was not sent.'), explain(error), entry.isInDoubt));
   },
 });
 const channels = new Channels({
@@ -394,9 +394,9 @@ function change({ kind, text, targetSequence }) {
 }
 
 // Reports it above the messages, because the user may be far from the outbox.
-function changeFailed(kind, error) {
+function changeFailed({ kind, isInDoubt }, error) {
   const failure = { EDIT: t('The edit was not stored.'), DELETE: t('The deletion was not stored.'), REACTION: t('The reaction was not stored.') }[kind];
-  setText(byId('change-error-text'), explainWrite(failure, error));
+  setText(byId('change-error-text'), explainRefusal(failure, explain(error), isInDoubt));
   byId('change-error').hidden = false;
 }
 

@@ -112,7 +112,7 @@ export class ChannelDialog {
     const history = inputOf('channel-history').checked ? 'ALL' : 'SINCE_JOIN';
     button.disabled = true;
     this.#error.hidden = true;
-    let created = '';
+    let isCreated = false;
     try {
       const isAgreed = await isNameAgreed(this.#client, isPrivate ? { name } : { name, channelId }, t('Create anyway'), 'CreateChannel');
       if (isAgreed && isPrivate) {
@@ -121,14 +121,15 @@ export class ChannelDialog {
         this.#onCreated(channel, true);
       } else if (isAgreed) {
         const made = await this.#client.call('CreateChannel', { channelId, name }, CALL_OPTIONS);
-        created = t('The channel was created, but new people do not join it.');
+        isCreated = true;
         if (isDefault) await this.#client.call('SetChannelDefault', { channelId: made.channelId, isDefault }, CALL_OPTIONS);
         this.#dialog.close();
         this.#onCreated({ channelId: made.channelId, name: made.name }, made.created);
       }
     } catch (/** @type {any} */ problem) {
       const isInTrash = problem.reason === 'CHANNEL_IN_TRASH';
-      setText(this.#error, sentences(created ? sentences(created, explain(problem)) : explainWrite(t('The channel was not created.'), problem), isInTrash && t('Choose another id, or bring that one back with its messages.')));
+      const created = problem.outcomeUnknown ? t('The channel was created, but it is unknown whether new people join it.') : t('The channel was created, but new people do not join it.');
+      setText(this.#error, sentences(isCreated ? sentences(created, explain(problem)) : explainWrite(t('The channel was not created.'), problem), isInTrash && t('Choose another id, or bring that one back with its messages.')));
       if (isInTrash) this.#error.append(' ', makeButton(t('Restore it'), () => this.#restore(channelId), 'text-button'));
       this.#error.hidden = false;
     }

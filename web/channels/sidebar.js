@@ -3,7 +3,7 @@
 import { group } from './arrangement.js';
 import { Arranger } from './arranger.js';
 import { part, perFrame, setText } from '../lib/dom.js';
-import { explainWrite } from '../lib/errors.js';
+import { explain, explainRefusal } from '../lib/errors.js';
 import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
 import { inPlace, watchPointer } from '../lib/pointer_watch.js';
@@ -124,7 +124,7 @@ export class Sidebar {
     try {
       await this.arranger.change(...changes);
     } catch (/** @type {any} */ error) {
-      this.tell(explainWrite(t('Your sidebar was not changed.'), error));
+      this.tell(explainRefusal(t('Your sidebar was not changed.'), explain(error), error.outcomeUnknown));
     }
   }
 

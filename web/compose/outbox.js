@@ -9,7 +9,7 @@
 // One with `sendUnixMs` is scheduled instead of sent, and blocks nothing if that fails.
 import { Status, isPassing, newClientMessageId } from '../raftogram.js';
 import { explainFileError } from '../files/file_words.js';
-import { explain, explainWrite } from '../lib/errors.js';
+import { explain, explainRefusal } from '../lib/errors.js';
 import { movedTo } from '../make_private/moves.js';
 import { OutboxStore } from './outbox_store.js';
 import { SenderLease } from './sender_lease.js';
@@ -334,7 +334,8 @@ export class Outbox {
     for (const record of files) this.files.adopt(record);
     if (this.#isIdentified) this.files.identified();
     for (const stored of entries) {
-      if (!this.#find(stored.clientMessageId)) this.#adopt(stored, { isKept: true });
+      // The last page may have ended during an attempt.
+      if (!this.#find(stored.clientMessageId)) this.#adopt({ ...stored, isInDoubt: stored.isInDoubt || stored.state === 'sending' }, { isKept: true });
     }
     clearTimeout(timer);
     begin();
@@ -411,7 +412,7 @@ export class Outbox {
   }
 
   #fail(entry, error) {
-    Object.assign(entry, { state: 'failed', note: explainWrite(t('Not sent.'), error, describe(error, entry)), reason: reasonOf(error), problem: '' });
+    Object.assign(entry, { state: 'failed', note: explainRefusal(t('Not sent.'), describe(error, entry), entry.isInDoubt), reason: reasonOf(error), problem: '' });
     this.#stopUploads(entry);
     return this.#keep(entry, { isUpdate: entry.isKept }); // another tab may have discarded it
   }
@@ -564,6 +565,7 @@ export class Outbox {
       return true;
     } catch (error) {
       entry.controller = null;
+      entry.isInDoubt ||= error.outcomeUnknown;
       if (movedTo(error)) this.#onMoved(channelId, movedTo(error));
       if (!this.#entries.includes(entry) || entry.state !== 'sending' || entry.channelId !== channelId) return true;
       if (error.reason === 'FILE_NOT_FOUND' && this.#uploadAgain(entry, about.fileIds)) return true;

@@ -116,3 +116,9 @@ export function explain({ reason = '', code, message = '' }) {
  */
 export const explainWrite = (failure, error, reason = explain(error)) =>
   sentences(error.outcomeUnknown ? !reason.includes(UNKNOWN_OUTCOME) && t('It may or may not have worked.') : failure, reason);
+
+/**
+ * For a write that is repeated until a node takes or refuses it.
+ * @type {(failure: string, reason: string, isInDoubt?: boolean) => string}
+ */
+export const explainRefusal = (failure, reason, isInDoubt) => sentences(failure, reason, isInDoubt && t('An earlier attempt may have worked, though.'));

@@ -1,6 +1,6 @@
 // How each kind of store/actions.js is sent, and how a late refusal is reported.
 import { textBefore } from '../channels/read_marks.js';
-import { explain, explainWrite } from '../lib/errors.js';
+import { explain, explainRefusal } from '../lib/errors.js';
 import { CALL_OPTIONS } from '../lib/forms.js';
 import { memory } from '../lib/memory.js';
 import { movedTo } from '../make_private/moves.js';
@@ -178,7 +178,7 @@ export function startActions(parts) {
     onRefused({ kind, args }, error) {
       KINDS[kind]?.rescue?.(parts, args);
       const failure = KINDS[kind]?.failure(args);
-      if (failure) sidebar.tell(sentences(...refusals.add(explainWrite(failure, error))));
+      if (failure) sidebar.tell(sentences(...refusals.add(explainRefusal(failure, explain(error), error.outcomeUnknown))));
     },
   });
   watch(() => [canSend(), memory.subject], () => actions.resume());

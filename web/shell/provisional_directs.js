@@ -1,11 +1,11 @@
 // Lists the conversations of people/new_directs.js, and opens them once there is a connection.
-import { explain } from '../lib/format.js';
+import { explain, explainRefusal } from '../lib/errors.js';
 import { memory } from '../lib/memory.js';
 import { isProvisional, realChannel } from '../people/new_directs.js';
 import { isTransient } from '../store/actions.js';
 import { watch } from '../store/effects.js';
 import { place, tab } from '../store/state.js';
-import { sentences, t } from '../languages/translate.js';
+import { t } from '../languages/translate.js';
 
 /** @typedef {import('../app.js').Parts} Parts */
 
@@ -19,7 +19,7 @@ export function listProvisional({ outbox }) {
 /** @type {(parts: Parts, channelId: string) => Promise<void>} Moves all that was written to the real id. */
 export async function openProvisional(parts, channelId) {
   const channel = await realChannel(parts.client, channelId).catch((error) => {
-    throw isTransient(error) ? error : new Error(explain(error)); // the outbox would repeat one at a limit forever
+    throw isTransient(error) ? error : Object.assign(new Error(explain(error)), { outcomeUnknown: error.outcomeUnknown }); // the outbox would repeat one at a limit forever
   });
   await parts.outbox.loaded;
   parts.channels.add(channel, true);
@@ -39,7 +39,7 @@ export function startProvisional(parts) {
       tried.add(channelId);
       openProvisional(parts, channelId).catch((error) => {
         if (isTransient(error)) tried.delete(channelId);
-        else if (outbox.entriesIn(channelId).length === 0) composer.tell({ channelId, thread: 0 }, sentences(t('The conversation was not started.'), explain(error)));
+        else if (outbox.entriesIn(channelId).length === 0) composer.tell({ channelId, thread: 0 }, explainRefusal(t('The conversation was not started.'), explain(error), error.outcomeUnknown));
       });
     }
   });

@@ -38,6 +38,7 @@ export class Actions {
   #callers = new Map();
   #host = /** @type {Host} */ ({});
   #isSending = false;
+  #idInDoubt = ''; // of the action of which an attempt may have been stored
 
   /** @param {Host} host */
   start(host) { this.#host = host; }
@@ -96,12 +97,11 @@ export class Actions {
   async #sendAll() {
     if (this.#isSending) return;
     this.#isSending = true;
-    let inDoubt = ''; // the action of which an attempt may have been stored
     while (this.size > 0 && this.#host.canSend()) {
       const [action] = this.#pending.values();
       const error = await this.#send(action).then(() => null, (problem) => problem);
-      if (error?.outcomeUnknown) inDoubt = action.id;
-      if (error && inDoubt === action.id) error.outcomeUnknown = true;
+      if (error?.outcomeUnknown) this.#idInDoubt = action.id;
+      if (error && this.#idInDoubt === action.id) error.outcomeUnknown = true;
       if (error && isTransient(error)) await new Promise((done) => { setTimeout(done, RETRY_MS); });
       else this.#finish(action, error);
     }

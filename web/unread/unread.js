@@ -1,7 +1,7 @@
 // Catching up: the buttons in the sidebar, and keeping the overrides in step with the account's other devices.
 import { t } from '../languages/translate.js';
 import { part, setText } from '../lib/dom.js';
-import { explainWrite } from '../lib/errors.js';
+import { explain, explainRefusal } from '../lib/errors.js';
 import { memory } from '../lib/memory.js';
 import { onDemand } from '../lib/on_demand.js';
 import { actions } from '../store/actions.js';
@@ -44,7 +44,7 @@ export function startUnread(parts) {
   const waiting = () => memory.actions.find((/** @type {{kind: string}} */ { kind }) => kind === 'overrides')?.args.entries ?? []; // also another tab's
   overrides.change = (news) => {
     const entries = [...new Map([...waiting(), ...news].map((entry) => [slotOf(entry), entry])).values()];
-    if (news.length > 0) actions.submit('overrides', '', { entries }).catch((error) => sidebar.tell(explainWrite(t('That was not stored.'), error)));
+    if (news.length > 0) actions.submit('overrides', '', { entries }).catch((error) => sidebar.tell(explainRefusal(t('That was not stored.'), explain(error), error.outcomeUnknown)));
   };
   afterChange(() => [slices.preferences.version, tab.hasPreferences, tab.accountPolls], async () => {
     const lost = tab.hasPreferences ? await takeLost(parts.client).catch(() => []) : []; // the next poll tries again

@@ -1,34 +1,42 @@
 // A write whose first attempt may have been stored, and whose second is refused.
-import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { RETRY, interceptCalls, office, see } from '../lib/office.mjs';
+import { until } from '../../integration/lib/cluster.mjs';
+import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
 
 const scene = office();
-const IN_DOUBT = 'It may or may not have worked. You do not have permission.';
+const IN_DOUBT = 'You do not have permission. An earlier attempt may have worked, though.';
 
-async function openInDoubt(person, prefix) {
+async function openInDoubt(person) {
   await person.call('JoinChannel', { channelId: 'general' }, RETRY);
   const page = await scene.open(person, '#general');
-  const errors = [{ code: 10, data: { reason: 'COMMIT_UNKNOWN' } }];
-  await interceptCalls(page, ({ id, method }, socket) => method.startsWith(prefix) &&
-    !socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { message: '', ...errors.shift() ?? { code: 7, data: { reason: 'FORBIDDEN' } } } })));
+  page.attempts = 0;
+  await interceptCalls(page, ({ id, method }, socket) => {
+    if (!method.startsWith('SendMessage')) return false;
+    page.attempts += 1;
+    const [code, reason] = page.attempts === 1 ? [10, 'COMMIT_UNKNOWN'] : [7, 'FORBIDDEN'];
+    socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { code, message: '', data: { reason } } }));
+    return true;
+  });
   return page;
 }
 
-test('a message is not called unsent', async () => {
-  const page = await openInDoubt(scene.ann, 'SendMessage');
+test('a message stays in doubt, also after a reload and a retry', async () => {
+  const page = await openInDoubt(scene.ann);
   await page.fill('#composer-text', 'perhaps');
   await page.press('#composer-text', 'Enter');
   await see(page, '#outbox', IN_DOUBT);
-  assert.doesNotMatch(await page.innerText('#outbox'), /Not sent/);
+  await page.reload();
+  await press(page, 'Retry');
+  await until('the third attempt', () => page.attempts === 3);
+  await see(page, '#outbox', IN_DOUBT);
 });
 
-test('an edit is not called lost', async () => {
+test('an edit in doubt is named', async () => {
   await scene.bob.call('SendMessage', { channelId: 'general', text: 'typo' }, RETRY);
-  const page = await openInDoubt(scene.bob, 'SendMessage');
+  const page = await openInDoubt(scene.bob);
   await see(page, '#messages', 'typo');
   await page.press('#composer-text', 'ArrowUp');
   await page.keyboard.type('s');
   await page.keyboard.press('Enter');
-  await see(page, '#change-error', IN_DOUBT);
+  await see(page, '#change-error', `The edit was not stored. ${IN_DOUBT}`);
 });
