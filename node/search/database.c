@@ -273,14 +273,24 @@ int database_open_writer(const char *dir, sqlite3 **out)
     return 0;
 }
 
-void database_close_writer(sqlite3 *database)
+static struct open_index *index_of(sqlite3 *writer)
 {
     sqlite3_vfs *vfs = NULL;
+    (void)sqlite3_file_control(writer, NULL, SQLITE_FCNTL_VFS_POINTER, (void *)&vfs);
+    return (struct open_index *)vfs;
+}
+
+bool database_checkpoint(sqlite3 *writer)
+{
+    return checkpoints_run(&index_of(writer)->checkpoints);
+}
+
+void database_close_writer(sqlite3 *database)
+{
     if (database == NULL) {
         return;
     }
-    (void)sqlite3_file_control(database, NULL, SQLITE_FCNTL_VFS_POINTER, (void *)&vfs);
-    struct open_index *index = (struct open_index *)vfs;
+    struct open_index *index = index_of(database);
     if (database_check(index->dir) != 0) {
         /* The next start could not tell an outdated page from a current one. */
         const struct path record = path_of(index->dir, file_names[FILE_CHECKPOINT]);

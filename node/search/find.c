@@ -41,7 +41,7 @@ struct finding {
     struct search_result *result;
     struct view *views; /* by ordinal */
     size_t view_count;
-    int read_error;    /* of the chat, during a scan */
+    int read_error;    /* of the chat, or ERR_TIMEOUT while its messages are checked */
     bool is_narrowing; /* the scan was stopped, to be repeated for the readable channels */
 
     /* The round. */
@@ -192,6 +192,11 @@ static int add_candidate(struct scan *scan, const struct document *document)
     return finding->read_error;
 }
 
+static int check_deadline(const struct finding *finding)
+{
+    return clock_monotonic_ns(clock_system()) < finding->request->deadline_ns ? 0 : ERR_TIMEOUT;
+}
+
 /* A full disk, an erasure and a shutdown all wait for the scans of the index that they close. */
 static int enter_zone(struct scan *scan)
 {
@@ -203,7 +208,7 @@ static int enter_zone(struct scan *scan)
         finding->count > finding->sorted_count) {
         select_candidates(finding);
     }
-    return clock_monotonic_ns(clock_system()) < finding->request->deadline_ns ? 0 : ERR_TIMEOUT;
+    return check_deadline(finding);
 }
 
 static int scan_round(struct finding *finding, struct scanner *scanner)
@@ -275,7 +280,8 @@ static int add_hit(struct finding *finding, const struct view *view, struct cont
         return 0;
     }
     result->hits[result->count++] = (struct search_hit){view->key.id.data, *content};
-    return query_list_forms(&finding->query, content, SEARCH_FORMS_BYTES_MAX, &result->forms);
+    return query_list_forms(&finding->query, content, SEARCH_FORMS_BYTES_MAX, &result->forms,
+                            &finding->read_bytes);
 }
 
 static int check_round(struct finding *finding)
@@ -289,7 +295,8 @@ static int check_round(struct finding *finding)
             break;
         }
         struct content content;
-        int rc = check(finding, candidate, &content);
+        int rc = check_deadline(finding);
+        rc = rc == 0 ? check(finding, candidate, &content) : rc;
         rc = rc == 0 ? add_hit(finding, candidate->view, &content) : rc;
         if (rc != 0 && rc != ERR_NOT_FOUND) {
             return rc;

@@ -179,7 +179,7 @@ static bool index_some(struct search *search)
     if (rc != 0) {
         fail(search, rc);
     } else if (count == 0 && indexer->writer != NULL && indexer->reclaim.is_idle) {
-        writer_release_memory(indexer->writer);
+        writer_release_unused(indexer->writer);
     }
     atomic_fetch_add(&search->indexed_count, count);
     bool is_paused = !may_index || read_error != 0;

@@ -12,6 +12,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define KEY_BYTES_MAX (WORDS_TERM_BYTES_MAX + 3)
 /* So many scans of a text cost about as much as reading and folding it. */
@@ -236,10 +237,18 @@ static int find_next_part(struct checking *checking)
     return rc;
 }
 
+/* The reader of the text has paid for its bytes, but a ligature folds to 11 times as many. */
+static struct checking begin_checking(struct query *query, const struct content *content)
+{
+    words_fold_content(content, &query->folded);
+    const size_t paid_bytes = MIN(content_text(content).size, query->folded.size);
+    return (struct checking){
+        .query = query, .content = content, .cost_bytes = query->folded.size - paid_bytes};
+}
+
 int query_check(struct query *query, const struct content *content, size_t *cost_bytes)
 {
-    struct checking checking = {.query = query, .content = content};
-    words_fold_content(content, &query->folded);
+    struct checking checking = begin_checking(query, content);
     int rc = buf_failed(&query->folded) ? ERR_NOMEM : 0;
     while (rc == 0 && checking.at < query->patterns.size) {
         rc = find_next_part(&checking);
@@ -253,8 +262,7 @@ int query_check_absent(struct query *query, const struct content *content, size_
     if (query->patterns.size == 0) {
         return 0;
     }
-    struct checking checking = {.query = query, .content = content};
-    words_fold_content(content, &query->folded);
+    struct checking checking = begin_checking(query, content);
     int rc = buf_failed(&query->folded) ? ERR_NOMEM : ERR_NOT_FOUND;
     while (rc == ERR_NOT_FOUND && checking.at < query->patterns.size) {
         rc = find_next_part(&checking);
@@ -290,13 +298,14 @@ static void list_form(void *context, const struct stem *stem)
 }
 
 int query_list_forms(struct query *query, const struct content *content, size_t max_bytes,
-                     struct buf *out)
+                     struct buf *out, size_t *cost_bytes)
 {
     if (query->forms == NULL || query->patterns.size == 0) {
         return 0;
     }
     struct listing listing = {query, max_bytes, out};
     words_spell_content(content, &query->spelled);
+    *cost_bytes += query->spelled.size;
     int rc = forms_walk(query->forms, &query->spelled, list_form, &listing);
     return buf_failed(out) ? ERR_NOMEM : rc;
 }

@@ -20,6 +20,7 @@ struct writer {
     sqlite3_stmt *next_block;
     uint32_t shard_documents;
     uint64_t document_count;
+    bool has_freed_pages; /* that the database's file may still have */
     /* The newest shard. */
     int64_t shard;
     uint64_t count;
@@ -147,9 +148,10 @@ int writer_commit(struct writer *writer, const uint8_t cluster_id[CLUSTER_ID_BYT
     return rc == 0 ? database_run(writer->database, "COMMIT") : rc;
 }
 
-void writer_release_memory(struct writer *writer)
+void writer_release_unused(struct writer *writer)
 {
     inverter_release(writer->inverter);
+    writer->has_freed_pages = writer->has_freed_pages && !database_checkpoint(writer->database);
 }
 
 /* ---- reclaiming space ---- */
@@ -208,6 +210,7 @@ int writer_remove_block(struct writer *writer, int64_t id)
 int writer_remove_shard(struct writer *writer, int64_t shard, uint64_t documents)
 {
     writer->document_count -= documents;
+    writer->has_freed_pages = true;
     const int rc = segments_remove(writer->database, shard, 0, 0);
     return rc != 0 ? rc
                    : database_run(writer->database,

@@ -110,6 +110,50 @@ static void test_the_budget_ends_a_search_and_its_token_goes_on(void **state)
     searching_close(&s);
 }
 
+/* U+FDFA is 3 bytes, and folds to four words in 33. */
+static void test_text_that_folds_to_more_uses_more_budget(void **state)
+{
+    enum { COPIES = 4000, MESSAGES = SEARCH_READ_BYTES_MAX / (30 * COPIES) };
+    struct buf text = {0};
+    for (size_t i = 0; i < COPIES; i++) {
+        buf_append_text(&text, "\uFDFA");
+    }
+    buf_append_text(&text, " tea green");
+    struct searching s;
+    open_with_channels(&s, 0);
+    send_copies(&s, "a", buf_text(&text), MESSAGES);
+    AWAIT(metric_of(&s, "indexed_total") == MESSAGES);
+    const struct search_request request = request_for(&s, "\"green tea\"");
+    struct search_result result;
+    assert_int_equal(search_find(s.search, &request, &result), 0);
+    assert_true(result.is_partial && result.has_more);
+    search_result_finish(&result);
+    buf_finish(&text);
+    searching_close(&s);
+}
+
+static struct search_request late_request;
+
+static int find_too_late(void *context, struct bytes id, struct channel_info *out)
+{
+    late_request.deadline_ns = 0;
+    return find_readable(context, id, out);
+}
+
+static void test_the_deadline_also_ends_the_checks_after_a_scan(void **state)
+{
+    struct searching s;
+    open_with_channels(&s, 0);
+    send_copies(&s, "a", "tea", 2);
+    assert_int_equal(count_hits(&s, "tea"), 2);
+    late_request = request_for(&s, "tea");
+    late_request.find_channel = find_too_late;
+    struct search_result result;
+    assert_int_equal(search_find(s.search, &late_request, &result), ERR_TIMEOUT);
+    search_result_finish(&result);
+    searching_close(&s);
+}
+
 static void test_unreadable_messages_use_no_budget(void **state)
 {
     struct searching s;
@@ -306,6 +350,34 @@ static void test_trimmed_messages_leave_the_index(void **state)
     AWAIT(count_documents(&s) < 700);
     assert_int_equal(count_hits(&s, "kept"), 30);
     assert_int_equal(metric_of(&s, "rebuilds_total"), 0);
+    searching_close(&s);
+}
+
+static off_t database_file_bytes(const struct searching *s)
+{
+    char path[PATH_MAX + 16];
+    struct stat status;
+    snprintf(path, sizeof(path), "%s/index.db", s->dir);
+    assert_int_equal(stat(path, &status), 0);
+    return status.st_size;
+}
+
+static void test_an_idle_index_returns_the_space_of_a_removed_shard(void **state)
+{
+    struct searching s;
+    open_with_channels(&s, 20000);
+    struct command command = create_command("busy", "");
+    command.timestamp_ms = 1;
+    command.has_retention = true;
+    command.retention.max_messages = 20000;
+    apply(&s.chat, command);
+    send_copies(&s, "busy", "passing", 20000);
+    assert_int_equal(count_hits(&s, "absent"), 0);
+    stop_search(&s);
+    const off_t full_bytes = database_file_bytes(&s);
+    send_copies(&s, "busy", "", 20000); /* these are not indexed */
+    start_search(&s);
+    AWAIT(database_file_bytes(&s) < full_bytes / 2);
     searching_close(&s);
 }
 
@@ -527,6 +599,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_budget_ends_a_search_and_its_token_goes_on),
+        cmocka_unit_test(test_text_that_folds_to_more_uses_more_budget),
+        cmocka_unit_test(test_the_deadline_also_ends_the_checks_after_a_scan),
         cmocka_unit_test(test_unreadable_messages_use_no_budget),
         cmocka_unit_test(test_a_reader_of_few_channels_does_not_pay_for_the_others),
         cmocka_unit_test(test_one_client_leaves_a_scanner_to_others),
@@ -534,6 +608,7 @@ int main(void)
         cmocka_unit_test(test_a_page_of_long_messages_is_cut),
         cmocka_unit_test(test_the_index_yields_its_space_and_only_readable_lag_counts),
         cmocka_unit_test(test_trimmed_messages_leave_the_index),
+        cmocka_unit_test(test_an_idle_index_returns_the_space_of_a_removed_shard),
         cmocka_unit_test(test_a_restart_goes_on_where_the_index_was),
         cmocka_unit_test(test_a_flood_does_not_hide_a_later_message_of_another_channel),
         cmocka_unit_test(test_an_index_ahead_of_the_store_steps_back),
