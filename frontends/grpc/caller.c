@@ -1,4 +1,5 @@
 /* Who calls: the credential of a call is verified before its request is read. */
+#include "base/pool.h"
 #include "dispatch/login/login.h"
 #include "forwarded.h"
 #include "grpc_internal.h"
@@ -12,11 +13,13 @@ struct identification {
     void (*found)(struct call *call, const struct dispatch_status *status);
 };
 
+static struct pool identifications = POOL(struct identification);
+
 static void finish(struct identification *waiting)
 {
     waiting->call->caller.principal = waiting->login.principal;
     waiting->found(waiting->call, &waiting->login.status);
-    free(waiting);
+    pool_give(&identifications, waiting);
 }
 
 /* Server's thread. */
@@ -35,7 +38,7 @@ static void on_done(struct dispatch_login *login)
 void caller_find(struct call *call,
                  void (*found)(struct call *call, const struct dispatch_status *status))
 {
-    struct identification *waiting = calloc(1, sizeof(*waiting));
+    struct identification *waiting = pool_take(&identifications);
     if (waiting == NULL) {
         struct dispatch_status status;
         dispatch_status_set(&status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED", "out of memory");

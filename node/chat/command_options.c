@@ -131,6 +131,18 @@ size_t command_options_put(const struct command *command, uint8_t out[COMMAND_OP
     return size;
 }
 
+/* Every message passes here on each node. Unrolled, the loop reads no row. */
+static const struct command_option *find(uint64_t number)
+{
+#pragma GCC unroll 64
+    for (size_t i = 0; i < COMMAND_OPTIONS_MAX; i++) {
+        if (command_options[i].number == number) {
+            return &command_options[i];
+        }
+    }
+    return NULL;
+}
+
 static bool is_allowed(const struct command_option *option, unsigned kind, bool is_in_batch,
                        uint64_t value)
 {
@@ -150,14 +162,10 @@ int command_options_take(struct bytes_reader *reader, bool is_in_batch, struct c
         return ERR_CORRUPT;
     }
     struct bytes_reader options = bytes_reader_of((struct bytes){data, size});
-    const struct command_option *option = command_options;
-    const struct command_option *last = &command_options[COMMAND_OPTIONS_MAX - 1];
     uint64_t number = 0, value;
     while (fields_take(&options, &number, &value)) {
-        while (option < last && option->number < number) {
-            option++;
-        }
-        if (option->number != number || !is_allowed(option, command->kind, is_in_batch, value)) {
+        const struct command_option *option = find(number);
+        if (option == NULL || !is_allowed(option, command->kind, is_in_batch, value)) {
             return ERR_CORRUPT;
         }
         set(command, option, value);

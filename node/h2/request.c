@@ -73,10 +73,14 @@ static void take_timeout(struct h2_call *call, struct bytes value)
 static void keep_metadata(struct h2_call *call, const uint8_t *name, size_t name_size,
                           struct bytes value)
 {
-    buf_append(&call->metadata, name, name_size);
-    buf_append_byte(&call->metadata, 0);
-    buf_append_u32(&call->metadata, (uint32_t)value.size);
-    buf_append(&call->metadata, value.data, value.size);
+    /* At once, so that a call with only a token allocates once. */
+    uint8_t *at = buf_extend(&call->metadata, name_size + 1 + sizeof(uint32_t) + value.size);
+    if (at != NULL) {
+        memcpy(at, name, name_size);
+        at[name_size] = '\0';
+        store_u32(at + name_size + 1, (uint32_t)value.size);
+        memcpy(at + name_size + 1 + sizeof(uint32_t), value.data, value.size);
+    }
 }
 
 static void take_header(struct h2_call *call, const uint8_t *name, size_t name_size,
