@@ -197,6 +197,30 @@ static void test_long_words_fill_the_inverter_by_their_bytes(void **state)
     free(message);
 }
 
+static uint32_t count_documents_until_full(struct bytes languages)
+{
+    struct inverter *inverter;
+    struct message *message = calloc(1, sizeof(*message) + sizeof("cats"));
+    uint64_t text_bytes = 0;
+    message->payload_size = strlen("cats");
+    memcpy(unconst(message_payload(message).data), "cats", sizeof("cats"));
+    assert_int_equal(inverter_create(languages, &inverter), 0);
+    while (!inverter_is_full(inverter)) {
+        assert_int_equal(
+            inverter_add(inverter, 1, &(struct content){.original = message}, &text_bytes), 0);
+    }
+    const uint32_t count = inverter_count(inverter);
+    inverter_destroy(inverter);
+    free(message);
+    return count;
+}
+
+static void test_a_stem_of_two_languages_is_posted_once(void **state)
+{
+    assert_int_equal(count_documents_until_full(LIST("english\0porter")),
+                     count_documents_until_full(LIST("english")));
+}
+
 /* Returns the error that ends a walk over all lists. */
 static int read_all(sqlite3 *database, struct segment segment)
 {
@@ -319,6 +343,7 @@ int main(void)
         cmocka_unit_test(test_a_term_is_not_taken_for_a_longer_one),
         cmocka_unit_test(test_more_terms_than_the_inverter_holds_are_all_found),
         cmocka_unit_test(test_long_words_fill_the_inverter_by_their_bytes),
+        cmocka_unit_test(test_a_stem_of_two_languages_is_posted_once),
         cmocka_unit_test(test_a_malformed_chunk_is_an_error),
         cmocka_unit_test(test_a_missing_segment_is_damage),
         cmocka_unit_test(test_forms_are_found_beside_symbols_and_accents),
