@@ -50,6 +50,9 @@ function describe(error, { uploads, sendUnixMs }) {
   return error.reason === 'FILE_NOT_FOUND' ? t('Its files have expired, because they were not sent within an hour.') : explain(error);
 }
 
+// `isInDoubt`: an attempt may have been stored. Nobody knows how that of another page has ended.
+const withDoubt = (stored) => ({ ...stored, isInDoubt: stored.isInDoubt || (stored.state === 'sending' && !stored.isUntried && !isProvisional(stored.channelId)) });
+
 const uploadIdsOf = ({ uploads = [] }) => uploads.map(({ id }) => id);
 
 export class Outbox {
@@ -192,6 +195,7 @@ export class Outbox {
       inThread,
       alsoInChannel,
       sendUnixMs,
+      isUntried: this.#client.state !== 'open', // until the next connection
       state: 'sending',
       note: '',
     });
@@ -334,8 +338,7 @@ export class Outbox {
     for (const record of files) this.files.adopt(record);
     if (this.#isIdentified) this.files.identified();
     for (const stored of entries) {
-      // The last page may have ended during an attempt.
-      if (!this.#find(stored.clientMessageId)) this.#adopt({ ...stored, isInDoubt: stored.isInDoubt || stored.state === 'sending' }, { isKept: true });
+      if (!this.#find(stored.clientMessageId)) this.#adopt(withDoubt(stored), { isKept: true });
     }
     clearTimeout(timer);
     begin();
@@ -382,8 +385,8 @@ export class Outbox {
   #putElsewhere(stored) {
     const entry = this.#find(stored.clientMessageId);
     if (entry?.state === 'sent') return;
-    if (entry) Object.assign(entry, stored, { isKept: true, isRefused: false });
-    else this.#adopt(stored, { isKept: true });
+    if (entry) Object.assign(entry, withDoubt(stored), { isKept: true, isRefused: false });
+    else this.#adopt(withDoubt(stored), { isKept: true });
     if (stored.state === 'failed') this.#stopUploads(stored);
     this.#inOrder();
     this.#wake(stored.channelId);
@@ -463,6 +466,10 @@ export class Outbox {
   // ---- sending ----------------------------------------------------------------------------------
 
   #flushAll() {
+    for (const entry of this.#unsent.filter(({ isUntried }) => isUntried && this.#client.state === 'open')) {
+      entry.isUntried = false;
+      this.#keep(entry, { isUpdate: entry.isKept });
+    }
     for (const channelId of new Set(this.#entries.map((entry) => entry.channelId))) {
       this.#wake(channelId);
       this.#flush(channelId);
@@ -565,7 +572,7 @@ export class Outbox {
       return true;
     } catch (error) {
       entry.controller = null;
-      entry.isInDoubt ||= error.outcomeUnknown;
+      entry.isInDoubt ||= error.outcomeUnknown && !isProvisional(channelId);
       if (movedTo(error)) this.#onMoved(channelId, movedTo(error));
       if (!this.#entries.includes(entry) || entry.state !== 'sending' || entry.channelId !== channelId) return true;
       if (error.reason === 'FILE_NOT_FOUND' && this.#uploadAgain(entry, about.fileIds)) return true;

@@ -1,42 +1,75 @@
 // A write whose first attempt may have been stored, and whose second is refused.
+import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
 import { RETRY, interceptCalls, office, press, see } from '../lib/office.mjs';
 
 const scene = office();
-const IN_DOUBT = 'You do not have permission. An earlier attempt may have worked, though.';
+const REFUSED = 'You do not have permission.';
+const IN_DOUBT = `${REFUSED} An earlier attempt may have worked, though.`;
+const UNKNOWN = { code: 10, data: { reason: 'COMMIT_UNKNOWN' } };
+const FORBIDDEN = { code: 7, data: { reason: 'FORBIDDEN' } };
 
-async function openInDoubt(person) {
+/** The first send gets the error `first`, or else no response. The others are refused. */
+async function openRefusing(userId, first) {
+  const person = await scene.team.register((await scene.root.call('CreateInvite', { roles: ['member'] }, RETRY)).code, userId);
   await person.call('JoinChannel', { channelId: 'general' }, RETRY);
+  await person.call('SendMessage', { channelId: 'general', text: `${userId} is here` }, RETRY);
   const page = await scene.open(person, '#general');
   page.attempts = 0;
   await interceptCalls(page, ({ id, method }, socket) => {
     if (!method.startsWith('SendMessage')) return false;
     page.attempts += 1;
-    const [code, reason] = page.attempts === 1 ? [10, 'COMMIT_UNKNOWN'] : [7, 'FORBIDDEN'];
-    socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { code, message: '', data: { reason } } }));
+    const error = page.attempts === 1 ? first : FORBIDDEN;
+    if (error) socket.send(JSON.stringify({ jsonrpc: '2.0', id, error: { message: '', ...error } }));
     return true;
   });
+  await see(page, '#messages', `${userId} is here`);
   return page;
 }
 
-test('a message stays in doubt, also after a reload and a retry', async () => {
-  const page = await openInDoubt(scene.ann);
+async function write(page) {
   await page.fill('#composer-text', 'perhaps');
   await page.press('#composer-text', 'Enter');
+}
+
+const isKept = (page) => page.evaluate(() => new Promise((done) => {
+  indexedDB.open('raftogram').onsuccess = ({ target: { result: database } }) => {
+    database.transaction('outbox').objectStore('outbox').count().onsuccess = ({ target }) => {
+      database.close();
+      done(target.result > 0);
+    };
+  };
+}));
+
+test('a message stays in doubt after a retry', async () => {
+  const page = await openRefusing('cy', UNKNOWN);
+  await write(page);
   await see(page, '#outbox', IN_DOUBT);
-  await page.reload();
   await press(page, 'Retry');
   await until('the third attempt', () => page.attempts === 3);
   await see(page, '#outbox', IN_DOUBT);
 });
 
+test('an attempt of the last page is in doubt', async () => {
+  const page = await openRefusing('di');
+  await write(page);
+  await until('the attempt and its row', async () => page.attempts === 1 && await isKept(page));
+  await page.reload();
+  await see(page, '#outbox', IN_DOUBT);
+});
+
+test('a message that is refused at once is not in doubt', async () => {
+  const page = await openRefusing('ed', FORBIDDEN);
+  await write(page);
+  await see(page, '#outbox', REFUSED);
+  assert.doesNotMatch(await page.innerText('#outbox'), /earlier attempt/);
+});
+
 test('an edit in doubt is named', async () => {
-  await scene.bob.call('SendMessage', { channelId: 'general', text: 'typo' }, RETRY);
-  const page = await openInDoubt(scene.bob);
-  await see(page, '#messages', 'typo');
+  const page = await openRefusing('fay', UNKNOWN);
   await page.press('#composer-text', 'ArrowUp');
-  await page.keyboard.type('s');
+  await page.keyboard.type('!');
   await page.keyboard.press('Enter');
   await see(page, '#change-error', `The edit was not stored. ${IN_DOUBT}`);
 });
