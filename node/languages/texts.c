@@ -36,13 +36,17 @@ static const char *value_of(struct bytes name, const char *const *values, const 
     return count;
 }
 
+/* Roughly: 0xe2 begins punctuation and symbols, 0xef selectors, and 0xf0 emoji. */
+static bool begins_letter(uint8_t byte)
+{
+    return byte < 0x80 ? isalpha(byte) != 0 : byte >= 0xc3 && byte != 0xe2 && byte < 0xef;
+}
+
 /* Decides by the first letter. U+05C0 to U+07FF have Hebrew, Arabic, Syriac, Thaana and N'Ko. */
 static bool is_right_to_left(const char *text)
 {
-    while (*text != '\0' && (uint8_t)*text < 0x80
-               ? !isalpha((unsigned char)*text)
-               : strncmp(text, OPENING_QUOTE, strlen(OPENING_QUOTE)) == 0) {
-        text += (uint8_t)*text < 0x80 ? 1 : strlen(OPENING_QUOTE);
+    while (*text != '\0' && !begins_letter((uint8_t)*text)) {
+        text++;
     }
     return (uint8_t)*text >= 0xd7 && (uint8_t)*text <= 0xdf;
 }

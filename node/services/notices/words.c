@@ -54,7 +54,10 @@ static bool is_ordinary(struct bytes name)
             point == 0x2019 || point == 0x3000 || (point >= 0x3005 && point <= 0x3007);
         const bool is_plain = point > 0 && point < 0x80 &&
                               (isalnum((int)point) || strchr(" .'_-", (int)point) != NULL);
-        blanks = point == ' ' || point == 0x3000 || point == 0x3164 ? blanks + 1 : 0;
+        const utf8proc_property_t *property = utf8proc_get_property((int32_t)point);
+        const bool is_blank = property->category == UTF8PROC_CATEGORY_ZS || property->ignorable;
+        const bool is_mark = property->category == UTF8PROC_CATEGORY_MN;
+        blanks = is_blank ? blanks + 1 : is_mark ? blanks : 0;
         if (blanks > 1 || (point < 0xc0 ? !is_plain : is_sign && !is_in_names)) {
             return false;
         }

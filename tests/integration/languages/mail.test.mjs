@@ -26,7 +26,9 @@ test('no English is left in an invite, a digest, a reset or a notice', needsRela
   const ken = await mailing.person('ken', { roles: ['person'], language: 'ja' });
   await ken.call('SetNotifications', { settings: { language: 'ja' } });
   await mailing.call('SendMessage', { channelId: 'a', payload: Buffer.from('@ken こんにちは') });
-  assert.doesNotMatch((await ken.next()).text, /。 /);
+  const japanese = (await ken.next()).text;
+  assert.match(japanese, /。/);
+  assert.doesNotMatch(japanese, /。 /);
   for (const { headers, text, html } of relay.to(omar.email)) {
     assert.doesNotMatch(`${headers.subject} ${text}`.replace(DATA, ''), /[a-z]{2}/i);
     assert.match(html, /<html lang="ar" dir="rtl">/);

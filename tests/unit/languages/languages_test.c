@@ -64,6 +64,9 @@ static void test_a_name_does_not_turn_a_text_around(void **state)
     TRANSLATE(&out, LANGUAGE_ENGLISH, "{a}", "a", "“1 عمر”");
     TRANSLATE(&out, &arabic, ", {a} {b}", "a", "@cy “É”!”", "b", "“عمر”");
     assert_string_equal(buf_text(&out), "\u200e“1 عمر”, \u200e@cy “É”!”\u200e “عمر”");
+    buf_reset(&out);
+    TRANSLATE(&out, &arabic, ", {a}", "a", "“🎉 عمر”");
+    assert_string_equal(buf_text(&out), ", “🎉 عمر”");
     buf_finish(&out);
 }
 
