@@ -131,7 +131,7 @@ size_t command_options_put(const struct command *command, uint8_t out[COMMAND_OP
     return size;
 }
 
-/* Every message passes here on each node. Unrolled, the loop reads no row. */
+/* Every message passes here on each node. Unrolled, the loop compares with constants. */
 static const struct command_option *find(uint64_t number)
 {
 #pragma GCC unroll 64

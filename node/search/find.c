@@ -192,9 +192,9 @@ static int add_candidate(struct scan *scan, const struct document *document)
     return finding->read_error;
 }
 
-static int check_deadline(const struct finding *finding)
+static bool is_late(const struct finding *finding)
 {
-    return clock_monotonic_ns(clock_system()) < finding->request->deadline_ns ? 0 : ERR_TIMEOUT;
+    return clock_monotonic_ns(clock_system()) >= finding->request->deadline_ns;
 }
 
 /* A full disk, an erasure and a shutdown all wait for the scans of the index that they close. */
@@ -208,7 +208,7 @@ static int enter_zone(struct scan *scan)
         finding->count > finding->sorted_count) {
         select_candidates(finding);
     }
-    return check_deadline(finding);
+    return is_late(finding) ? ERR_TIMEOUT : 0;
 }
 
 static int scan_round(struct finding *finding, struct scanner *scanner)
@@ -294,9 +294,11 @@ static int check_round(struct finding *finding)
             result->is_partial = result->count < finding->request->limit;
             break;
         }
+        if (is_late(finding)) {
+            return ERR_TIMEOUT;
+        }
         struct content content;
-        int rc = check_deadline(finding);
-        rc = rc == 0 ? check(finding, candidate, &content) : rc;
+        int rc = check(finding, candidate, &content);
         rc = rc == 0 ? add_hit(finding, candidate->view, &content) : rc;
         if (rc != 0 && rc != ERR_NOT_FOUND) {
             return rc;
