@@ -10,7 +10,7 @@ import { watch } from '../store/effects.js';
 import { tab } from '../store/state.js';
 import { replaceAddress } from '../lib/trail.js';
 import { isProvisional } from '../people/new_directs.js';
-import { t } from '../languages/translate.js';
+import { sentences, t } from '../languages/translate.js';
 
 /**
  * @typedef {object} Parts
@@ -138,7 +138,7 @@ export class Departures {
     }
     /** @type {Choice} */
     const isGone = (channelId) => gone.includes(channelId) && this.#offered.has(channelId);
-    const alert = this.#offer([...gone.flatMap(draftsIn), ...outbox.textsIn(isGone)], outbox.filesIn(isGone), () => {
+    const alert = this.#offer(gone.flatMap(draftsIn), isGone, () => {
       memory.forgetChannels(isGone);
       outbox.discardIn(isGone);
       if (isGone(timeline.channelId ?? '')) composer.show(timeline.channelId);
@@ -153,16 +153,18 @@ export class Departures {
   async losing(isLost) {
     const drafts = memory.unfinishedChannelIds.filter(isLost).flatMap(draftsIn);
     await this.#parts.outbox.loaded;
-    this.#offer([...drafts, ...this.#parts.outbox.textsIn(isLost)], this.#parts.outbox.filesIn(isLost));
+    this.#offer(drafts, isLost);
   }
 
   /**
-   * @param {string[]} all
-   * @param {import('../trash/unsent_dialog.js').UnsentFile[]} files
+   * @param {string[]} drafts
+   * @param {Choice} isMeant chooses from the outbox
    * @param {() => void} [erase] takes them out of the browser's storage, if they are there
    */
-  #offer(all, files, erase) {
-    const texts = all.filter((text) => text.trim() !== '');
+  #offer(drafts, isMeant, erase) {
+    const { outbox } = this.#parts;
+    const files = outbox.filesIn(isMeant);
+    const texts = [...drafts, ...outbox.textsIn(isMeant)].filter((text) => text.trim() !== '');
     if (texts.length + files.length === 0 || part('app').hidden) return undefined;
     const discard = () => {
       erase?.();
@@ -170,7 +172,7 @@ export class Departures {
     };
     const news = files.length > 0 ? t('A conversation is no longer available, and you had unsent files in it.')
       : t('A conversation is no longer available, and you had unsent text in it.');
-    const alert = alertWith(news, t('Show'),
+    const alert = alertWith(sentences(news, outbox.hasDoubtIn(isMeant) && t('Some of it may have arrived after all.')), t('Show'),
       () => withDialog(({ openUnsent }) => openUnsent({ texts, files, isStored: erase !== undefined, discard })));
     return alert;
   }

@@ -169,6 +169,8 @@ export class Outbox {
     return this.#own.filter(({ channelId, kind, state }) => isMeant(channelId) && state !== 'sent' && kind !== 'REACTION').map(({ text }) => text);
   }
 
+  hasDoubtIn(isMeant) { return this.#own.some((entry) => isMeant(entry.channelId) && entry.state !== 'sent' && withDoubt(entry).isInDoubt); }
+
   isSendingIn(channelId) { return this.#entries.some((entry) => entry.channelId === channelId && entry.controller); }
 
   // Adds a message with `files`, the Uploads of its draft. Returns false if the outbox is full.
@@ -195,7 +197,7 @@ export class Outbox {
       inThread,
       alsoInChannel,
       sendUnixMs,
-      isUntried: this.#client.state !== 'open', // until the next connection
+      isUntried: this.#client.state !== 'open' || files.length > 0 || this.entriesIn(channelId).some(({ state }) => state !== 'sent'), // else it goes at once
       state: 'sending',
       note: '',
     });
@@ -415,7 +417,7 @@ export class Outbox {
   }
 
   #fail(entry, error) {
-    Object.assign(entry, { state: 'failed', note: explainRefusal(t('Not sent.'), describe(error, entry), entry.isInDoubt), reason: reasonOf(error), problem: '' });
+    Object.assign(entry, { state: 'failed', note: explainRefusal(t('Not sent.'), describe(error, entry), entry.isInDoubt), reason: reasonOf(error), problem: '', isUntried: true });
     this.#stopUploads(entry);
     return this.#keep(entry, { isUpdate: entry.isKept }); // another tab may have discarded it
   }
@@ -465,11 +467,15 @@ export class Outbox {
 
   // ---- sending ----------------------------------------------------------------------------------
 
+  // Without a connection, the client holds the call until the next one.
+  #noteAttempt(entry) {
+    if (!entry.isUntried || this.#client.state !== 'open') return;
+    entry.isUntried = false;
+    this.#keep(entry, { isUpdate: entry.isKept });
+  }
+
   #flushAll() {
-    for (const entry of this.#unsent.filter(({ isUntried }) => isUntried && this.#client.state === 'open')) {
-      entry.isUntried = false;
-      this.#keep(entry, { isUpdate: entry.isKept });
-    }
+    for (const entry of this.#unsent) if (entry.controller) this.#noteAttempt(entry);
     for (const channelId of new Set(this.#entries.map((entry) => entry.channelId))) {
       this.#wake(channelId);
       this.#flush(channelId);
@@ -556,6 +562,7 @@ export class Outbox {
         await this.#open(channelId);
         return true;
       }
+      this.#noteAttempt(entry);
       if (entry.uploads) await Promise.all(uploads.map((upload) => upload.cacheImage()));
       const content = !kind || kind === 'EDIT' ? await this.#address(entry, message.text) : {};
       if (sendUnixMs) {

@@ -33,11 +33,11 @@ async function write(page) {
   await page.press('#composer-text', 'Enter');
 }
 
-const isKept = (page) => page.evaluate(() => new Promise((done) => {
+const keptCount = (page) => page.evaluate(() => new Promise((done) => {
   indexedDB.open('raftogram').onsuccess = ({ target: { result: database } }) => {
     database.transaction('outbox').objectStore('outbox').count().onsuccess = ({ target }) => {
       database.close();
-      done(target.result > 0);
+      done(target.result);
     };
   };
 }));
@@ -54,7 +54,7 @@ test('a message stays in doubt after a retry', async () => {
 test('an attempt of the last page is in doubt', async () => {
   const page = await openRefusing('di');
   await write(page);
-  await until('the attempt and its row', async () => page.attempts === 1 && await isKept(page));
+  await until('the attempt and its row', async () => page.attempts === 1 && await keptCount(page) === 1);
   await page.reload();
   await see(page, '#outbox', IN_DOUBT);
 });
@@ -64,6 +64,29 @@ test('a message that is refused at once is not in doubt', async () => {
   await write(page);
   await see(page, '#outbox', REFUSED);
   assert.doesNotMatch(await page.innerText('#outbox'), /earlier attempt/);
+});
+
+test('a message that has only waited behind a refused one is not in doubt after a reload', async () => {
+  const page = await openRefusing('gil', FORBIDDEN);
+  await write(page);
+  await see(page, '#outbox', REFUSED);
+  await write(page);
+  await until('both rows', async () => await keptCount(page) === 2);
+  await page.reload();
+  await page.getByRole('button', { name: 'Discard' }).first().click();
+  await until('its attempt', () => page.attempts === 2);
+  await see(page, '#outbox', REFUSED);
+  assert.doesNotMatch(await page.innerText('#outbox'), /earlier attempt/);
+});
+
+test('whoever loses a channel during an attempt is told that the text may have arrived', async () => {
+  const page = await openRefusing('hal');
+  const { channel: { channelId } } = await scene.root.call('CreatePrivateChannel', { name: 'Plans', memberIds: ['hal'] }, RETRY);
+  await page.getByRole('link', { name: 'Plans' }).click();
+  await write(page);
+  await until('the attempt', () => page.attempts === 1);
+  await scene.root.call('RemoveChannelMember', { channelId, userId: 'hal' }, RETRY);
+  await see(page, 'body', 'you had unsent text in it. Some of it may have arrived after all.');
 });
 
 test('an edit in doubt is named', async () => {
