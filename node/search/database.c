@@ -282,7 +282,9 @@ static struct open_index *index_of(sqlite3 *writer)
 
 bool database_checkpoint(sqlite3 *writer)
 {
-    return checkpoints_run(&index_of(writer)->checkpoints);
+    /* The next commit starts the log again, and cuts it to its limit. */
+    return checkpoints_run(&index_of(writer)->checkpoints) &&
+           database_run(writer, "PRAGMA user_version = 0") == 0;
 }
 
 void database_close_writer(sqlite3 *database)

@@ -12,7 +12,7 @@
 
 /* Creates the directory and the files if they are missing. Errors: also ERR_FOREIGN. */
 int database_open_writer(const char *dir, sqlite3 **out);
-/* Copies the log into the database, whose file only then shrinks. Returns false if a reader or an
+/* Copies the log into the database, so that both files shrink. Returns false if a reader or an
  * error has left a part of it. */
 bool database_checkpoint(sqlite3 *writer);
 /* All readers must be closed. Accepts NULL. */

@@ -353,31 +353,38 @@ static void test_trimmed_messages_leave_the_index(void **state)
     searching_close(&s);
 }
 
-static off_t database_file_bytes(const struct searching *s)
+/* Each message has 4,000 words of its own. */
+static void send_new_words(struct searching *s, const char *channel, size_t first, size_t count)
 {
-    char path[PATH_MAX + 16];
-    struct stat status;
-    snprintf(path, sizeof(path), "%s/index.db", s->dir);
-    assert_int_equal(stat(path, &status), 0);
-    return status.st_size;
+    for (size_t i = first; i < first + count; i++) {
+        struct buf text = {0};
+        for (size_t word = 4000 * i; word < 4000 * (i + 1); word++) {
+            buf_printf(&text, "%012zu ", word * 2654435761u % 1000000000000u);
+        }
+        send_copies(s, channel, buf_text(&text), 1);
+        buf_finish(&text);
+    }
 }
 
+/* The second shard moves to where the first was, and passes through the log. */
 static void test_an_idle_index_returns_the_space_of_a_removed_shard(void **state)
 {
+    enum { SHARD = 100, LOG_BYTES_MAX = 1 << 20 };
     struct searching s;
-    open_with_channels(&s, 20000);
+    open_with_channels(&s, SHARD);
     struct command command = create_command("busy", "");
     command.timestamp_ms = 1;
     command.has_retention = true;
-    command.retention.max_messages = 20000;
+    command.retention.max_messages = SHARD;
     apply(&s.chat, command);
-    send_copies(&s, "busy", "passing", 20000);
-    assert_int_equal(count_hits(&s, "absent"), 0);
+    send_new_words(&s, "busy", 0, SHARD);
+    send_new_words(&s, "a", SHARD, SHARD);
+    AWAIT(metric_of(&s, "indexed_total") == 2 * (uint64_t)SHARD);
     stop_search(&s);
-    const off_t full_bytes = database_file_bytes(&s);
-    send_copies(&s, "busy", "", 20000); /* these are not indexed */
+    const uint64_t full_bytes = database_bytes(s.dir);
+    send_copies(&s, "busy", "", SHARD); /* these are not indexed */
     start_search(&s);
-    AWAIT(database_file_bytes(&s) < full_bytes / 2);
+    AWAIT(database_bytes(s.dir) < full_bytes / 2 + LOG_BYTES_MAX);
     searching_close(&s);
 }
 
