@@ -34,8 +34,8 @@ DEPLOYED = [("raftogram, plain", "plain-write", "raftogram"),
 README_TEXT = (
     "With TLS, logins and search, as `init` configures them, three nodes take {etcd_ratio} times as many writes a "
     "second as etcd {etcd} does without these. They take {secure_ratio} times as many as NATS JetStream {nats} with "
-    "TLS, a password and a sync for each write, but are behind its default, which has none of these "
-    "({default_ratio} times).")
+    "TLS, a password and a sync for each write. Beside NATS's default, which has none of these, they are behind: "
+    "{default_ratio} times as many.")
 DEPLOYED_TEXT = (f"Unary sends of made-up text with ids, {IN_FLIGHT} in flight. The rate runs until the last message "
                  "can be found on every node. NATS indexes nothing.")
 
