@@ -110,19 +110,22 @@ static void test_the_budget_ends_a_search_and_its_token_goes_on(void **state)
     searching_close(&s);
 }
 
-/* U+FDFA is 3 bytes, and folds to four words in 33. */
+/* U+FDFA is 3 bytes, and folds to four words in 33. Blanks use the rest of the budget cheaply. */
 static void test_text_that_folds_to_more_uses_more_budget(void **state)
 {
-    enum { COPIES = 4000, MESSAGES = SEARCH_READ_BYTES_MAX / (30 * COPIES) };
+    enum { BLANK_BYTES = 256 << 10, BLANKS = SEARCH_READ_BYTES_MAX / BLANK_BYTES - 1 };
     struct buf text = {0};
-    for (size_t i = 0; i < COPIES; i++) {
+    struct searching s;
+    open_with_channels(&s, 0);
+    send_copies(&s, "a", "tea green", 1);
+    buf_printf(&text, "%*s", BLANK_BYTES, "tea green");
+    send_copies(&s, "a", buf_text(&text), BLANKS);
+    buf_reset(&text);
+    for (size_t i = 0; i < BLANK_BYTES / 25; i++) {
         buf_append_text(&text, "\uFDFA");
     }
     buf_append_text(&text, " tea green");
-    struct searching s;
-    open_with_channels(&s, 0);
-    send_copies(&s, "a", buf_text(&text), MESSAGES);
-    AWAIT(metric_of(&s, "indexed_total") == MESSAGES);
+    send_copies(&s, "a", buf_text(&text), 1);
     const struct search_request request = request_for(&s, "\"green tea\"");
     struct search_result result;
     assert_int_equal(search_find(s.search, &request, &result), 0);
@@ -353,13 +356,13 @@ static void test_trimmed_messages_leave_the_index(void **state)
     searching_close(&s);
 }
 
-/* Each message has 4,000 words of its own. */
+/* Each message has 300 long words of its own. */
 static void send_new_words(struct searching *s, const char *channel, size_t first, size_t count)
 {
     for (size_t i = first; i < first + count; i++) {
         struct buf text = {0};
-        for (size_t word = 4000 * i; word < 4000 * (i + 1); word++) {
-            buf_printf(&text, "%012zu ", word * 2654435761u % 1000000000000u);
+        for (size_t word = 300 * i; word < 300 * (i + 1); word++) {
+            buf_printf(&text, "%08zu%054d ", word, 0);
         }
         send_copies(s, channel, buf_text(&text), 1);
         buf_finish(&text);
