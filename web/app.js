@@ -150,8 +150,8 @@ const outbox = new Outbox({
   onRefused: (entry, error) => {
     const { kind, channelId } = entry;
     if (error.code === Status.PERMISSION_DENIED) client.refreshIdentity(); // a reloaded configuration is not announced
-    if (kind) changeFailed(entry, error);
-    else if (channelId !== timeline.channelId) alertAbout(placeOfEntry(entry), explainRefusal(entry.sendUnixMs ? t('Your message was not scheduled.') : t('Your message was not sent.'), explain(error), entry.isInDoubt));
+    if (kind) changeFailed(entry, error, outbox.isInDoubt(entry));
+    else if (channelId !== timeline.channelId) alertAbout(placeOfEntry(entry), explainRefusal(entry.sendUnixMs ? t('Your message was not scheduled.') : t('Your message was not sent.'), explain(error), outbox.isInDoubt(entry)));
   },
 });
 const channels = new Channels({
@@ -394,7 +394,7 @@ function change({ kind, text, targetSequence }) {
 }
 
 // Reports it above the messages, because the user may be far from the outbox.
-function changeFailed({ kind, isInDoubt }, error) {
+function changeFailed({ kind }, error, isInDoubt) {
   const failure = { EDIT: t('The edit was not stored.'), DELETE: t('The deletion was not stored.'), REACTION: t('The reaction was not stored.') }[kind];
   setText(byId('change-error-text'), explainRefusal(failure, explain(error), isInDoubt));
   byId('change-error').hidden = false;

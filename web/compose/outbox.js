@@ -17,6 +17,7 @@ import { wellFormed } from '../lib/text.js';
 import { UnsentFiles, copiesOf } from './unsent_files.js';
 import { isProvisional } from '../people/new_directs.js';
 import { UNHELD } from '../lib/held_calls.js';
+import { beginAttempt, setDoubt } from '../store/attempts.js';
 import { t } from '../languages/translate.js';
 
 const ENTRIES_MAX = 200;
@@ -49,9 +50,6 @@ function describe(error, { uploads, sendUnixMs }) {
   if (uploads && (!sendUnixMs || /^(FILE|LOCATION)/.test(error.reason))) return explainFileError(error);
   return error.reason === 'FILE_NOT_FOUND' ? t('Its files have expired, because they were not sent within an hour.') : explain(error);
 }
-
-// `isInDoubt`: an attempt may have been stored. Nobody knows how that of another page has ended.
-const withDoubt = (stored) => ({ ...stored, isInDoubt: stored.isInDoubt || (stored.state === 'sending' && !stored.isUntried && !isProvisional(stored.channelId)) });
 
 const uploadIdsOf = ({ uploads = [] }) => uploads.map(({ id }) => id);
 
@@ -169,7 +167,9 @@ export class Outbox {
     return this.#own.filter(({ channelId, kind, state }) => isMeant(channelId) && state !== 'sent' && kind !== 'REACTION').map(({ text }) => text);
   }
 
-  hasDoubtIn(isMeant) { return this.#own.some((entry) => isMeant(entry.channelId) && entry.state !== 'sent' && withDoubt(entry).isInDoubt); }
+  hasDoubtIn(isMeant) { return this.#own.some((entry) => isMeant(entry.channelId) && this.isInDoubt(entry)); }
+
+  isInDoubt({ clientMessageId }) { return this.#memory.attempts.includes(clientMessageId); }
 
   isSendingIn(channelId) { return this.#entries.some((entry) => entry.channelId === channelId && entry.controller); }
 
@@ -197,7 +197,6 @@ export class Outbox {
       inThread,
       alsoInChannel,
       sendUnixMs,
-      isUntried: this.#client.state !== 'open' || files.length > 0 || this.entriesIn(channelId).some(({ state }) => state !== 'sent'), // else it goes at once
       state: 'sending',
       note: '',
     });
@@ -318,7 +317,7 @@ export class Outbox {
   // ---- what is kept -----------------------------------------------------------------------------
 
   // Beside the fields of the store: isKept, isRefused (the store did not take it), problem, controller (of
-  // the call in flight), isUploading, reuploads.
+  // the call in flight), endAttempt (once that call has left), isUploading, reuploads.
   #adopt(stored, { isKept = false } = {}) {
     const entry = { ...stored, isKept, isRefused: false, problem: '', controller: null, isUploading: false, reuploads: 0 };
     for (const record of entry.uploads ?? []) this.files.adopt(record); // its own row may not have been kept
@@ -340,7 +339,7 @@ export class Outbox {
     for (const record of files) this.files.adopt(record);
     if (this.#isIdentified) this.files.identified();
     for (const stored of entries) {
-      if (!this.#find(stored.clientMessageId)) this.#adopt(withDoubt(stored), { isKept: true });
+      if (!this.#find(stored.clientMessageId)) this.#adopt(stored, { isKept: true });
     }
     clearTimeout(timer);
     begin();
@@ -387,8 +386,8 @@ export class Outbox {
   #putElsewhere(stored) {
     const entry = this.#find(stored.clientMessageId);
     if (entry?.state === 'sent') return;
-    if (entry) Object.assign(entry, withDoubt(stored), { isKept: true, isRefused: false });
-    else this.#adopt(withDoubt(stored), { isKept: true });
+    if (entry) Object.assign(entry, stored, { isKept: true, isRefused: false });
+    else this.#adopt(stored, { isKept: true });
     if (stored.state === 'failed') this.#stopUploads(stored);
     this.#inOrder();
     this.#wake(stored.channelId);
@@ -417,7 +416,7 @@ export class Outbox {
   }
 
   #fail(entry, error) {
-    Object.assign(entry, { state: 'failed', note: explainRefusal(t('Not sent.'), describe(error, entry), entry.isInDoubt), reason: reasonOf(error), problem: '', isUntried: true });
+    Object.assign(entry, { state: 'failed', note: explainRefusal(t('Not sent.'), describe(error, entry), this.isInDoubt(entry)), reason: reasonOf(error), problem: '' });
     this.#stopUploads(entry);
     return this.#keep(entry, { isUpdate: entry.isKept }); // another tab may have discarded it
   }
@@ -469,9 +468,7 @@ export class Outbox {
 
   // Without a connection, the client holds the call until the next one.
   #noteAttempt(entry) {
-    if (!entry.isUntried || this.#client.state !== 'open') return;
-    entry.isUntried = false;
-    this.#keep(entry, { isUpdate: entry.isKept });
+    if (this.#client.state === 'open') entry.endAttempt ??= beginAttempt(this.#memory, entry.clientMessageId);
   }
 
   #flushAll() {
@@ -579,7 +576,7 @@ export class Outbox {
       return true;
     } catch (error) {
       entry.controller = null;
-      entry.isInDoubt ||= error.outcomeUnknown && !isProvisional(channelId);
+      entry.endAttempt?.(error);
       if (movedTo(error)) this.#onMoved(channelId, movedTo(error));
       if (!this.#entries.includes(entry) || entry.state !== 'sending' || entry.channelId !== channelId) return true;
       if (error.reason === 'FILE_NOT_FOUND' && this.#uploadAgain(entry, about.fileIds)) return true;
@@ -592,6 +589,9 @@ export class Outbox {
       else entry.problem = explain(error);
       this.#onChange();
       return isFinal;
+    } finally {
+      entry.endAttempt = null;
+      if (!this.#unsent.includes(entry)) setDoubt(this.#memory, entry.clientMessageId, false);
     }
   }
 
@@ -599,6 +599,7 @@ export class Outbox {
   #takeBack(entry, sequence) {
     if (!this.#entries.includes(entry)) return;
     Object.assign(entry, { kind: 'DELETE', text: '', targetSequence: sequence, undoes: undefined });
+    setDoubt(this.#memory, entry.clientMessageId, false);
     this.#keep(entry, { isUpdate: entry.isKept });
     this.#onChange();
   }

@@ -427,6 +427,11 @@ export const memory = {
 
   set actions(all) { write('localStorage', ofSubject('actions'), all.length > 0 ? all : undefined); },
 
+  // See store/attempts.js.
+  get attempts() { return read('localStorage', ofSubject('attempts'), []); },
+
+  set attempts(ids) { write('localStorage', ofSubject('attempts'), ids.length > 0 ? ids : undefined); },
+
   // See unread/override_writes.js.
   get overrideWrites() { return read('localStorage', 'overrideWrites', []); },
 

@@ -1,13 +1,14 @@
 // The user's idempotent actions that the cluster has not confirmed: the last one for each key. Views lay them over the
 // cluster's data, so dropping one undoes it. docs/design/web-actions.md has the rules.
 import { Status, isPassing, newClientMessageId } from '../raftogram.js';
+import { beginAttempt, setDoubt } from './attempts.js';
 import { Slice } from './store.js';
 import { t } from '../languages/translate.js';
 
 /** @typedef {{id: string, kind: string, key: string, args: any, clusterId: string, atMs: number, isDeferred?: boolean}} Action */
 /**
  * @typedef {object} Host
- * @property {{actions: Action[], clusterId: string}} storage the account's, which its tabs share
+ * @property {{actions: Action[], attempts: string[], clusterId: string}} storage the account's, which its tabs share
  * @property {() => boolean} canSend
  * @property {(action: Action) => Promise<unknown>} send
  * @property {(action: Action, error: any) => void} onRefused after submit() has resolved
@@ -38,7 +39,6 @@ export class Actions {
   #callers = new Map();
   #host = /** @type {Host} */ ({});
   #isSending = false;
-  #idInDoubt = ''; // of the action of which an attempt may have been stored
 
   /** @param {Host} host */
   start(host) { this.#host = host; }
@@ -99,9 +99,9 @@ export class Actions {
     this.#isSending = true;
     while (this.size > 0 && this.#host.canSend()) {
       const [action] = this.#pending.values();
+      const endAttempt = beginAttempt(this.#host.storage, action.id);
       const error = await this.#send(action).then(() => null, (problem) => problem);
-      if (error?.outcomeUnknown) this.#idInDoubt = action.id;
-      if (error && this.#idInDoubt === action.id) error.outcomeUnknown = true;
+      if (error && endAttempt(error)) error.outcomeUnknown = true;
       if (error && isTransient(error)) await new Promise((done) => { setTimeout(done, RETRY_MS); });
       else this.#finish(action, error);
     }
@@ -122,6 +122,7 @@ export class Actions {
     const { storage, onRefused } = this.#host;
     const isNewest = this.#pending.get(slotOf(action))?.id === action.id;
     storage.actions = storage.actions.filter(({ id }) => id !== action.id);
+    setDoubt(storage, action.id, false);
     if (isNewest) this.#pending.delete(slotOf(action));
     const caller = this.#callers.get(action.id);
     if (!error) caller?.resolve(true);

@@ -6,7 +6,7 @@ import { ACTIONS_MAX, Actions } from '../../../web/store/actions.js';
 import { LABELS, holdCalls } from '../../../web/lib/held_calls.js';
 import { withChange } from '../../../web/notifications/hours.js';
 
-function tabOf(storage = { actions: [], clusterId: 'one' }) {
+function tabOf(storage = { actions: [], attempts: [], clusterId: 'one' }) {
   const tab = { storage, isUp: false, sent: [], refused: [], errors: [], queue: new Actions() };
   tab.queue.start({
     storage,
@@ -53,6 +53,26 @@ test('a refusal keeps the doubt of an earlier attempt, and passes it to no other
   tab.errors.push({ code: 4, outcomeUnknown: true }, ...refusals);
   await tab.connect();
   assert.deepEqual(refusals.map(({ outcomeUnknown }) => outcomeUnknown), [true, undefined]);
+});
+
+test('an attempt that a page has left unanswered is in doubt on the next', async () => {
+  const first = tabOf();
+  await first.queue.submit('pin', 'a', 1);
+  first.queue.start({ storage: first.storage, canSend: () => true, send: () => new Promise(() => {}), onTaken() {} });
+  first.queue.resume();
+  const [next, refusal] = [tabOf(first.storage), { code: 7 }];
+  next.errors.push(refusal);
+  await next.connect();
+  assert.deepEqual([refusal.outcomeUnknown, next.storage.attempts], [true, []]);
+});
+
+test('an action that two tabs send at once, and that is refused, is in doubt in neither', async () => {
+  const first = tabOf();
+  const second = tabOf(first.storage);
+  await first.queue.submit('pin', 'a', 1);
+  const refusals = [first, second].map(({ errors }) => errors[errors.push({ code: 7 }) - 1]);
+  await Promise.all([first.connect(), second.connect()]);
+  assert.deepEqual([first.refused.length, second.refused.length, refusals], [1, 1, [{ code: 7 }, { code: 7 }]]);
 });
 
 test('an action that times out is deferred and repeated', async (t) => {

@@ -59,7 +59,7 @@ function device(stored) {
   const client = { call: async () => ({ preferences: [...stored].map(([key, value]) => ({ key, value })) }) };
   const actions = new Actions();
   const arranger = new Arranger({ client, attention, actions, isListed: always });
-  actions.start({ storage: { actions: [] }, canSend: always, send: ({ args }) => arranger.store(args) });
+  actions.start({ storage: { actions: [], attempts: [] }, canSend: always, send: ({ args }) => arranger.store(args) });
   return arranger;
 }
 
