@@ -24,20 +24,69 @@ static bool is_same(struct bytes a, struct bytes b)
     return a.size == b.size && a.size > 0 && strncasecmp(a.data, b.data, a.size) == 0;
 }
 
+/* The subtags of RFC 5646, in the order of a tag. */
+enum subtag {
+    SUBTAG_LANGUAGE,
+    SUBTAG_EXTENDED_LANGUAGE,
+    SUBTAG_SCRIPT,
+    SUBTAG_REGION,
+    SUBTAG_VARIANT,
+    SUBTAG_EXTENSION_SINGLETON,
+    SUBTAG_EXTENSION,
+    SUBTAG_PRIVATE_SINGLETON,
+    SUBTAG_PRIVATE,
+    SUBTAG_INVALID,
+};
+
+static enum subtag subtag_after(enum subtag last, const uint8_t *text, size_t size)
+{
+    size_t letters = 0;
+    size_t digits = 0;
+    for (size_t i = 0; i < size; i++) {
+        letters += isalpha(text[i]) != 0;
+        digits += isdigit(text[i]) != 0;
+    }
+    if (size == 0 || size > SUBTAG_BYTES_MAX || letters + digits < size) {
+        return SUBTAG_INVALID;
+    }
+    if (last >= SUBTAG_PRIVATE_SINGLETON) {
+        return SUBTAG_PRIVATE;
+    }
+    if (size == 1) {
+        return last == SUBTAG_EXTENSION_SINGLETON ? SUBTAG_INVALID
+               : tolower(text[0]) == 'x'          ? SUBTAG_PRIVATE_SINGLETON
+                                                  : SUBTAG_EXTENSION_SINGLETON;
+    }
+    if (last >= SUBTAG_EXTENSION_SINGLETON) {
+        return SUBTAG_EXTENSION;
+    }
+    if (size > 4 || (size == 4 && isdigit(text[0]))) {
+        return SUBTAG_VARIANT;
+    }
+    const enum subtag kind = letters == size            ? (size == 4   ? SUBTAG_SCRIPT
+                                                           : size == 3 ? SUBTAG_EXTENDED_LANGUAGE
+                                                                       : SUBTAG_REGION)
+                             : size == 3 && digits == 3 ? SUBTAG_REGION
+                                                        : SUBTAG_INVALID;
+    return kind > last ? kind : SUBTAG_INVALID;
+}
+
 bool language_is_tag(struct bytes tag)
 {
     const uint8_t *text = tag.data;
-    const size_t primary_size = before(tag, '-').size;
-    size_t size = 0; /* of the present subtag */
-    for (size_t i = 0; i < tag.size; i++) {
-        const bool is_allowed = isalpha(text[i]) || (i > primary_size && isdigit(text[i]));
-        if (text[i] == '-' && size > 0) {
-            size = 0;
-        } else if (!is_allowed || ++size > SUBTAG_BYTES_MAX) {
-            return false;
-        }
+    size_t at = before(tag, '-').size;
+    if (at < 2 || at > 3 || tag.size > LANGUAGE_TAG_BYTES_MAX || !isalpha(text[0]) ||
+        !isalpha(text[1]) || !isalpha(text[at - 1])) {
+        return false;
     }
-    return size > 0 && primary_size >= 2 && primary_size <= 3 && tag.size <= LANGUAGE_TAG_BYTES_MAX;
+    enum subtag last = SUBTAG_LANGUAGE;
+    while (at < tag.size && last != SUBTAG_INVALID) {
+        const size_t size = before((struct bytes){text + at + 1, tag.size - at - 1}, '-').size;
+        last = subtag_after(last, text + at + 1, size);
+        at += size + 1;
+    }
+    return last != SUBTAG_INVALID && last != SUBTAG_EXTENSION_SINGLETON &&
+           last != SUBTAG_PRIVATE_SINGLETON;
 }
 
 const struct language *language_find(struct bytes tag)

@@ -10,9 +10,13 @@
 static void test_only_well_formed_tags_pass(void **state)
 {
     (void)state;
-    static const char *const good[] = {"de", "und", "pt-BR", "es-419", "zh-Hant-TW", "de-u-hc-h23"};
-    static const char *const bad[] = {"",   "d",   "german", "pt_BR",        "de-",        "de--AT",
-                                      "d3", "-de", "de\r\n", "de-abcdefghi", "de-\xc3\xa4"};
+    static const char *const good[] = {
+        "de",        "und",        "pt-BR",          "es-419",   "zh-Hant-TW", "de-u-hc-h23",
+        "zh-yue-HK", "de-CH-1901", "sl-rozaj-biske", "en-x-a-b", "en-a-bb-x-c"};
+    static const char *const bad[] = {
+        "",          "d",          "german",       "pt_BR",       "de-",   "de--AT",   "d3",
+        "-de",       "de\r\n",     "de-abcdefghi", "de-\xc3\xa4", "de-a",  "de-DE-DE", "und-x",
+        "de-a-b-cc", "de-DE-Latn", "de-1901-CH",   "de-12",       "de-a1", "de3"};
     for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++) {
         assert_true(language_is_tag(bytes_of_text(good[i])));
     }
