@@ -339,11 +339,11 @@ static int run_rounds(struct finding *finding, struct scanner *scanner)
 /* Under the lock. */
 static bool has_scanner_for(const struct search *search, const void *client)
 {
-    size_t own_count = 0;
+    bool has_one = false;
     for (size_t i = 0; i < search->scanning_count; i++) {
-        own_count += client != NULL && search->scanning_clients[i] == client;
+        has_one |= client != NULL && search->scanning_clients[i] == client;
     }
-    return search->scanning_count < SCANNERS_MAX && own_count < CLIENT_SCANNERS_MAX;
+    return search->scanning_count < (has_one ? SHARED_SCANNERS_MAX : SCANNERS_MAX);
 }
 
 /* `*out` is NULL if none is open yet. Errors: ERR_CLOSED (there is no index of this generation),

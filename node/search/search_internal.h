@@ -8,8 +8,9 @@
 
 #include <limits.h>
 
-#define SCANNERS_MAX 4 /* searches that read the index at a time */
-#define CLIENT_SCANNERS_MAX (SCANNERS_MAX - 1)
+#define SCANNERS_MAX 8 /* searches that read the index at a time */
+/* While so many are taken, only a client that has none gets one. */
+#define SHARED_SCANNERS_MAX 3
 
 /* The indexing thread's own. */
 struct indexer {

@@ -201,19 +201,27 @@ static void test_a_reader_of_few_channels_does_not_pay_for_the_others(void **sta
     searching_close(&s);
 }
 
-/* Searches of one client that each begin the next while they hold a scanner. */
+/* Searches that each begin the next while they hold a scanner. Each letter is one's client, and the
+ * last one gets no scanner. */
 struct nest {
     struct searching *searching;
+    const char *clients;
     size_t depth;
 };
+
+static bool is_at_last(const struct nest *nest)
+{
+    return nest->clients[nest->depth + 1] == '\0';
+}
 
 static int search_nested(struct nest *nest);
 
 static int find_and_nest(void *context, struct bytes id, struct channel_info *out)
 {
     struct nest *nest = context;
-    assert_true(++nest->depth <= CLIENT_SCANNERS_MAX);
-    bool is_last = nest->depth == CLIENT_SCANNERS_MAX;
+    assert_false(is_at_last(nest));
+    nest->depth++;
+    bool is_last = is_at_last(nest);
     assert_int_equal(search_nested(nest), is_last ? ERR_TIMEOUT : 0);
     assert_int_equal(count_hits(nest->searching, "tea"), 1);
     return find_readable(nest->searching, id, out);
@@ -223,9 +231,10 @@ static int search_nested(struct nest *nest)
 {
     struct search_request request = request_for(nest->searching, "tea");
     struct search_result result;
-    request.client = request.context = nest;
+    request.client = strchr(nest->clients, nest->clients[nest->depth]);
+    request.context = nest;
     request.find_channel = find_and_nest;
-    if (nest->depth == CLIENT_SCANNERS_MAX) {
+    if (is_at_last(nest)) {
         request.deadline_ns = clock_monotonic_ns(clock_system()) + 100 * NS_PER_MS;
     }
     int rc = search_find(nest->searching->search, &request, &result);
@@ -233,15 +242,18 @@ static int search_nested(struct nest *nest)
     return rc;
 }
 
-static void test_one_client_leaves_a_scanner_to_others(void **state)
+static void test_busy_clients_leave_scanners_to_others(void **state)
 {
     struct searching s;
     open_with_channels(&s, 0);
     send_copies(&s, "a", "tea", 1);
     assert_int_equal(count_hits(&s, "tea"), 1);
-    struct nest nest = {.searching = &s};
-    assert_int_equal(search_nested(&nest), 0);
-    assert_int_equal(nest.depth, CLIENT_SCANNERS_MAX);
+    static const char *const cases[] = {"aaaa", "aaabb", "aaabcdea", "abca"};
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct nest nest = {.searching = &s, .clients = cases[i]};
+        assert_int_equal(search_nested(&nest), 0);
+        assert_true(is_at_last(&nest));
+    }
     searching_close(&s);
 }
 
@@ -613,7 +625,7 @@ int main(void)
         cmocka_unit_test(test_the_deadline_also_ends_the_checks_after_a_scan),
         cmocka_unit_test(test_unreadable_messages_use_no_budget),
         cmocka_unit_test(test_a_reader_of_few_channels_does_not_pay_for_the_others),
-        cmocka_unit_test(test_one_client_leaves_a_scanner_to_others),
+        cmocka_unit_test(test_busy_clients_leave_scanners_to_others),
         cmocka_unit_test(test_a_scan_ends_when_the_index_must_go),
         cmocka_unit_test(test_a_page_of_long_messages_is_cut),
         cmocka_unit_test(test_the_index_yields_its_space_and_only_readable_lag_counts),
