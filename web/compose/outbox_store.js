@@ -61,6 +61,7 @@ export class OutboxStore {
   #database = null; // the promise of one
   #news = 'BroadcastChannel' in globalThis ? new BroadcastChannel(NEWS) : null;
   #onCleared;
+  #removing = new Set(); // client message ids
 
   // Of other tabs: onPut(entry), onRemove(clientMessageId, fileIds), onFile(record, changes).
   // onCleared(): nothing is kept any more.
@@ -113,12 +114,13 @@ export class OutboxStore {
     } catch {
       return false;
     }
-    this.#news?.postMessage({ put: row });
+    if (!this.#removing.has(row.clientMessageId)) this.#news?.postMessage({ put: row }); // or another tab would send it
     return true;
   }
 
   // Removes a message, unless its id is empty, and files, all at once.
   async remove(clientMessageId, fileIds = /** @type {string[]} */ ([])) {
+    this.#removing.add(clientMessageId);
     try {
       await this.#run('readwrite', (rows) => {
         for (const key of fileIds.flatMap((id) => [fileKey(id), piecesOf(id)])) rows.delete(key);
@@ -127,6 +129,7 @@ export class OutboxStore {
     } catch {
       // forbidden: it was never there
     }
+    this.#removing.delete(clientMessageId);
     this.#news?.postMessage({ removed: clientMessageId, fileIds });
   }
 

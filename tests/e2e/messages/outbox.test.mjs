@@ -176,13 +176,26 @@ test('two tabs share what waits: each message is sent by one of them, in the ord
   await say(two, 'second, in the other');
   await one.locator('#outbox .text', { hasText: 'second, in the other' }).waitFor();
   await say(one, 'third, in one tab');
+  await two.locator('#outbox .text', { hasText: 'third, in one tab' }).waitFor();
+  // From here on, what the tabs tell each other comes after the messages themselves.
+  for (const page of [one, two]) {
+    await page.evaluate(() => {
+      const { postMessage } = BroadcastChannel.prototype;
+      const held = [];
+      BroadcastChannel.prototype.postMessage = function hold(data) { held.push(() => postMessage.call(this, data)); };
+      window.release = () => held.splice(0).forEach((post) => post());
+    });
+  }
   scene.cluster.setQuorum(true);
   for (const page of [one, two]) {
     await waitForText(page, 'third, in one tab');
     await emptyOutbox(page);
   }
   assert.deepEqual(scene.stored('general'), ['first, in one tab', 'second, in the other', 'third, in one tab']);
-  assert.equal(scene.cluster.sends, 3);
+  for (const page of [one, two]) await page.evaluate(() => window.release());
+  await say(two, 'fourth');
+  await waitForText(one, 'fourth');
+  assert.equal(scene.cluster.sends, 4);
 });
 
 test('a tab that died without a word leaves its messages to the next', async () => {
