@@ -17,7 +17,7 @@ import { wellFormed } from '../lib/text.js';
 import { UnsentFiles, copiesOf } from './unsent_files.js';
 import { isProvisional } from '../people/new_directs.js';
 import { UNHELD } from '../lib/held_calls.js';
-import { beginAttempt, setDoubt } from '../store/attempts.js';
+import { beginAttempt, clearDoubt, hasDoubt } from '../store/attempts.js';
 import { t } from '../languages/translate.js';
 
 const ENTRIES_MAX = 200;
@@ -167,9 +167,9 @@ export class Outbox {
     return this.#own.filter(({ channelId, kind, state }) => isMeant(channelId) && state !== 'sent' && kind !== 'REACTION').map(({ text }) => text);
   }
 
-  hasDoubtIn(isMeant) { return this.#own.some((entry) => isMeant(entry.channelId) && this.isInDoubt(entry)); }
+  hasDoubtIn(isMeant) { return this.#own.some((entry) => isMeant(entry.channelId) && entry.kind !== 'REACTION' && this.isInDoubt(entry)); }
 
-  isInDoubt({ clientMessageId }) { return this.#memory.attempts.includes(clientMessageId); }
+  isInDoubt({ clientMessageId }) { return hasDoubt(this.#memory, clientMessageId); }
 
   isSendingIn(channelId) { return this.#entries.some((entry) => entry.channelId === channelId && entry.controller); }
 
@@ -239,6 +239,7 @@ export class Outbox {
     const entry = this.#find(clientMessageId);
     if (!entry) return;
     if (!keepsFiles) for (const upload of this.files.of(entry)) upload.discard();
+    clearDoubt(this.#memory, clientMessageId);
     this.#drop(entry, { keepsFiles });
     this.#flush(entry.channelId);
     this.#onChange();
@@ -591,7 +592,7 @@ export class Outbox {
       return isFinal;
     } finally {
       entry.endAttempt = null;
-      if (!this.#unsent.includes(entry)) setDoubt(this.#memory, entry.clientMessageId, false);
+      if (!this.#unsent.includes(entry)) clearDoubt(this.#memory, entry.clientMessageId);
     }
   }
 
@@ -599,7 +600,7 @@ export class Outbox {
   #takeBack(entry, sequence) {
     if (!this.#entries.includes(entry)) return;
     Object.assign(entry, { kind: 'DELETE', text: '', targetSequence: sequence, undoes: undefined });
-    setDoubt(this.#memory, entry.clientMessageId, false);
+    clearDoubt(this.#memory, entry.clientMessageId);
     this.#keep(entry, { isUpdate: entry.isKept });
     this.#onChange();
   }

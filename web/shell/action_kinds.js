@@ -151,7 +151,7 @@ async function sendInTurn(parts, action) {
   try {
     return await send(parts, action);
   } catch (/** @type {any} */ error) {
-    throw error.message?.includes('channels_per_day') ? new Error(explain(error)) : error; // waiting would hold up the queue
+    throw error.message?.includes('channels_per_day') ? Object.assign(new Error(explain(error)), { outcomeUnknown: error.outcomeUnknown }) : error; // waiting would hold up the queue
   } finally {
     lease.release(leased);
   }

@@ -1,7 +1,7 @@
 // The user's idempotent actions that the cluster has not confirmed: the last one for each key. Views lay them over the
 // cluster's data, so dropping one undoes it. docs/design/web-actions.md has the rules.
 import { Status, isPassing, newClientMessageId } from '../raftogram.js';
-import { beginAttempt, setDoubt } from './attempts.js';
+import { beginAttempt, clearDoubt } from './attempts.js';
 import { Slice } from './store.js';
 import { t } from '../languages/translate.js';
 
@@ -28,6 +28,9 @@ export function isTransient(error) {
 
 /** @param {any} error Whether no node, or no quorum, has responded. */
 export const isUnreachable = (error) => ['NOT_CONNECTED', 'CONNECTION_LOST', 'TIMEOUT', 'NO_QUORUM', 'COMMIT_UNKNOWN'].includes(error.reason);
+
+/** @param {Error} error A copy, since the client may give one error to several calls. */
+const withDoubt = (error) => Object.assign(Object.create(error), { outcomeUnknown: true });
 
 /** @param {{kind: string, key: string}} action */
 const slotOf = ({ kind, key }) => `${kind} ${key}`;
@@ -101,9 +104,9 @@ export class Actions {
       const [action] = this.#pending.values();
       const endAttempt = beginAttempt(this.#host.storage, action.id);
       const error = await this.#send(action).then(() => null, (problem) => problem);
-      if (error && endAttempt(error)) error.outcomeUnknown = true;
+      const isInDoubt = error && endAttempt(error);
       if (error && isTransient(error)) await new Promise((done) => { setTimeout(done, RETRY_MS); });
-      else this.#finish(action, error);
+      else this.#finish(action, isInDoubt ? withDoubt(error) : error);
     }
     this.#isSending = false;
   }
@@ -122,7 +125,7 @@ export class Actions {
     const { storage, onRefused } = this.#host;
     const isNewest = this.#pending.get(slotOf(action))?.id === action.id;
     storage.actions = storage.actions.filter(({ id }) => id !== action.id);
-    setDoubt(storage, action.id, false);
+    clearDoubt(storage, action.id);
     if (isNewest) this.#pending.delete(slotOf(action));
     const caller = this.#callers.get(action.id);
     if (!error) caller?.resolve(true);

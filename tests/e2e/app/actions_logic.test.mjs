@@ -3,16 +3,20 @@ import assert from 'node:assert/strict';
 import { readFileSync, readdirSync } from 'node:fs';
 import { test } from 'node:test';
 import { ACTIONS_MAX, Actions } from '../../../web/store/actions.js';
+import { beginAttempt } from '../../../web/store/attempts.js';
 import { LABELS, holdCalls } from '../../../web/lib/held_calls.js';
 import { withChange } from '../../../web/notifications/hours.js';
 
 function tabOf(storage = { actions: [], attempts: [], clusterId: 'one' }) {
-  const tab = { storage, isUp: false, sent: [], refused: [], errors: [], queue: new Actions() };
+  const tab = { storage, isUp: false, sent: [], refused: [], doubts: [], errors: [], queue: new Actions() };
   tab.queue.start({
     storage,
     canSend: () => tab.isUp,
     send: async ({ args }) => (tab.errors.length > 0 ? Promise.reject(tab.errors.shift()) : tab.sent.push(args)),
-    onRefused: (_, error) => tab.refused.push(error.reason ?? error.message),
+    onRefused(_, error) {
+      tab.refused.push(error.reason ?? error.message);
+      tab.doubts.push(Boolean(error.outcomeUnknown));
+    },
     onTaken() {},
   });
   tab.connect = () => Object.assign(tab, { isUp: true }).queue.resume();
@@ -48,11 +52,11 @@ test('another cluster, old age and a quota are reported, and hold up nothing', a
 test('a refusal keeps the doubt of an earlier attempt, and passes it to no other action', async (t) => {
   t.mock.method(globalThis, 'setTimeout', (run) => { queueMicrotask(run); });
   const tab = tabOf();
-  const refusals = [{ code: 7 }, { code: 7 }];
+  const refusal = { code: 7 };
   for (const key of 'ab') await tab.queue.submit('pin', key, key);
-  tab.errors.push({ code: 4, outcomeUnknown: true }, ...refusals);
+  tab.errors.push({ code: 4, outcomeUnknown: true }, refusal, refusal);
   await tab.connect();
-  assert.deepEqual(refusals.map(({ outcomeUnknown }) => outcomeUnknown), [true, undefined]);
+  assert.deepEqual(tab.doubts, [true, false]);
 });
 
 test('an attempt that a page has left unanswered is in doubt on the next', async () => {
@@ -60,19 +64,25 @@ test('an attempt that a page has left unanswered is in doubt on the next', async
   await first.queue.submit('pin', 'a', 1);
   first.queue.start({ storage: first.storage, canSend: () => true, send: () => new Promise(() => {}), onTaken() {} });
   first.queue.resume();
-  const [next, refusal] = [tabOf(first.storage), { code: 7 }];
-  next.errors.push(refusal);
+  const next = tabOf(first.storage);
+  next.errors.push({ code: 7 });
   await next.connect();
-  assert.deepEqual([refusal.outcomeUnknown, next.storage.attempts], [true, []]);
+  assert.deepEqual([next.doubts, next.storage.attempts], [[true], []]);
 });
 
-test('an action that two tabs send at once, and that is refused, is in doubt in neither', async () => {
+test('an action that two tabs send at once, and that is refused to each in turn, is not in doubt', async () => {
   const first = tabOf();
   const second = tabOf(first.storage);
   await first.queue.submit('pin', 'a', 1);
-  const refusals = [first, second].map(({ errors }) => errors[errors.push({ code: 7 }) - 1]);
+  for (const { errors } of [first, second]) errors.push({ code: 7 });
   await Promise.all([first.connect(), second.connect()]);
-  assert.deepEqual([first.refused.length, second.refused.length, refusals], [1, 1, [{ code: 7 }, { code: 7 }]]);
+  assert.deepEqual([first.doubts, second.doubts], [[false], [false]]);
+});
+
+test('a refusal does not clear the doubt of another tab', () => {
+  const storage = { attempts: [] };
+  const [endFirst, endSecond] = [beginAttempt(storage, 'a'), beginAttempt(storage, 'a')];
+  assert.deepEqual([endSecond({ outcomeUnknown: true }), endFirst({})], [true, true]);
 });
 
 test('an action that times out is deferred and repeated', async (t) => {

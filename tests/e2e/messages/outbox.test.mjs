@@ -198,6 +198,19 @@ test('two tabs share what waits: each message is sent by one of them, in the ord
   assert.equal(scene.cluster.sends, 4);
 });
 
+test('a row that is removed while it is written is not announced to other tabs', async () => {
+  const page = await scene.person(0, { name: 'ann' });
+  const announced = await page.evaluate(async () => {
+    const { OutboxStore } = await import('/compose/outbox_store.js');
+    const store = new OutboxStore({});
+    const all = [];
+    BroadcastChannel.prototype.postMessage = (data) => all.push(data.put?.clientMessageId ?? `removed ${data.removed}`);
+    await Promise.all([store.put({ clientMessageId: 'a' }), store.put({ clientMessageId: 'b' }), store.remove('a')]);
+    return all;
+  });
+  assert.deepEqual(announced, ['b', 'removed a']);
+});
+
 test('a tab that died without a word leaves its messages to the next', async () => {
   scene.cluster.create('general');
   const page = await scene.person(0, { name: 'ann' });
