@@ -282,7 +282,7 @@ static struct open_index *index_of(sqlite3 *writer)
 
 bool database_checkpoint(sqlite3 *writer)
 {
-    /* The next commit starts the log again, and cuts it to its limit. */
+    /* The next commit, here one that changes nothing, starts the log again and cuts it. */
     return checkpoints_run(&index_of(writer)->checkpoints) &&
            database_run(writer, "PRAGMA user_version = 0") == 0;
 }

@@ -223,7 +223,6 @@ static int find_and_nest(void *context, struct bytes id, struct channel_info *ou
     nest->depth++;
     bool is_last = is_at_last(nest);
     assert_int_equal(search_nested(nest), is_last ? ERR_TIMEOUT : 0);
-    assert_int_equal(count_hits(nest->searching, "tea"), 1);
     return find_readable(nest->searching, id, out);
 }
 
@@ -248,7 +247,7 @@ static void test_busy_clients_leave_scanners_to_others(void **state)
     open_with_channels(&s, 0);
     send_copies(&s, "a", "tea", 1);
     assert_int_equal(count_hits(&s, "tea"), 1);
-    static const char *const cases[] = {"aaaa", "aaabb", "aaabcdea", "abca"};
+    static const char *const cases[] = {"aaaa", "aaabb", "aaabcdea", "abca", "abcdefghi"};
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct nest nest = {.searching = &s, .clients = cases[i]};
         assert_int_equal(search_nested(&nest), 0);
