@@ -286,6 +286,7 @@ static int get_user(struct cluster *cluster, char *user_id, Raftogram__V1__GetUs
     Raftogram__V1__GetUsersRequest request = RAFTOGRAM__V1__GET_USERS_REQUEST__INIT;
     request.user_ids = &user_id;
     request.n_user_ids = 1;
+    request.with_time_zones = true;
     const struct cluster_call call = {
         .kind = CALL_READ,
         .path = ACCOUNTS_PATH("GetUsers"),

@@ -1,6 +1,6 @@
 // An account's language, and what follows it without a relay: push, Slack's locale, and the node's own pages.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { until } from '../lib/cluster.mjs';
@@ -31,7 +31,12 @@ test('a language is kept until "und" clears it, and a suggestion replaces nothin
     await assert.rejects(pushing.team.invite({ language }), /BCP 47/);
   }
   const token = pushing.ann.authorization.replace('Bearer ', '');
-  assert.equal((await callSlack(pushing.team.cluster.nodes[0], token, 'users.info', { user: 'bob', include_locale: true })).user.locale, 'ja-JP');
+  const [node] = pushing.team.cluster.nodes;
+  const tokenFile = join(pushing.team.cluster.dir, 'token');
+  writeFileSync(tokenFile, token, { mode: 0o600 });
+  const shown = await ctl(['-addr', node.grpc, '-token-file', tokenFile, '-o', 'json', 'user', 'show', 'bob']);
+  assert.equal(JSON.parse(shown.stdout).user.language, 'ja');
+  assert.equal((await callSlack(node, token, 'users.info', { user: 'bob', include_locale: true })).user.locale, 'ja-JP');
 });
 
 test('one message is pushed to each person in their own language, or else in the default', async () => {
