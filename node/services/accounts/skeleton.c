@@ -141,13 +141,30 @@ static bool has_translated_label(const struct buf *skeleton)
     return has_label;
 }
 
+/* Whether it is what a notification has in the place of a name, in any language. */
+static bool is_own_word(struct bytes name)
+{
+    static const char *const words[] = {N_("Reminder"), N_("Somebody")};
+    uint64_t hashes[SKELETONS], own[SKELETONS];
+    bool is_own = !skeleton_hash(name, hashes);
+    for (const struct language *each = shipped_languages; each->tag != NULL; each++) {
+        for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+            is_own |= !skeleton_hash(bytes_of_text(language_text(each, words[i])), own);
+            for (size_t k = 0; k < SKELETONS; k++) {
+                is_own |= own[k] == hashes[k];
+            }
+        }
+    }
+    return is_own;
+}
+
 bool skeleton_is_misleading(struct bytes name)
 {
     struct buf visible = {0};
     struct buf skeletons[SKELETONS] = {0};
     bool is_misleading = !map(name, append_visible, &visible) || !make_skeletons(name, skeletons) ||
                          contains(&visible, "@") || contains(&visible, "\"") ||
-                         contains(&visible, CLOSING_QUOTE);
+                         contains(&visible, CLOSING_QUOTE) || is_own_word(name);
     for (size_t i = 0; i < SKELETONS; i++) {
         is_misleading |= skeletons[i].size == 0 || contains(&skeletons[i], "webhook") ||
                          has_translated_label(&skeletons[i]);

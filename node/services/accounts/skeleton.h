@@ -13,7 +13,7 @@
  * character that is newer than this program's Unicode, or memory ran out. */
 bool skeleton_hash(struct bytes name, uint64_t out[static SKELETONS]);
 /* Whether a name is misleading on its own, in plain text: it is blank, could end its quotes, or
- * imitates an id or a webhook. */
+ * imitates an id, a webhook or a reminder. */
 bool skeleton_is_misleading(struct bytes name);
 
 #endif

@@ -73,7 +73,7 @@ test('nobody passes for another person, a hook or a public channel, and a group 
   const names = {
     'Ann Lee': 'Ann Lee (@cy)', 'Ann Lee (@ann)': '@cy “Ann Lee (@ann)”', 'Ann （＠ann）': '@cy “Ann （＠ann）”', 'Webhook “ci”': '@cy “Webhook “ci””',
     'Webh00k ci': 'Webh00k ci (@cy)', '\u3164': '\u3164 (@cy)', 'Ann Lee: yes': '“Ann Lee: yes”', '佐々木\u3000健': '佐々木\u3000健',
-    'Eva\u3000\u3000B': '“Eva\u3000\u3000B”',
+    'Eva\u3000\u3000B': '“Eva\u3000\u3000B”', Reminder: 'Reminder (@cy)', Erinnerung: 'Erinnerung (@cy)', リマインダー: 'リマインダー (@cy)',
     'Eva\u115f\u115fB': '“Eva\u115f\u115fB”', 'Eva\u3000\u0301\u3000B': '“Eva\u3000\u0301\u3000B”', 张伟: '张伟',
   };
   for (const [displayName, shown] of Object.entries(names)) {
