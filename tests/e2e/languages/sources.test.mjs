@@ -13,7 +13,8 @@ test('no visible text bypasses the catalog, and none is glued from parts', () =>
   for (const source of ["new Error(t('it is full'))", "t('Not sent: {why}', { why: explain(error) })", "`${t('It failed.')} ${more}`"]) {
     assert.equal(findUntranslated(source).length, 1, source);
   }
-  for (const source of ["make('p', {}, 'or')", "f('Not sent')", 'f(`${n} files`)', "t('a' + b)", "t('Hi {name}', { who })", 'n.toLocaleString()']) {
+  for (const source of ["make('p', {}, 'or')", "f('Not sent')", 'f(`${n} files`)', "t('a' + b)", "t('Hi {name}', { who })", 'n.toLocaleString()',
+    "p.append('OK')", "p.innerText = 'new'", "p.ariaLabel = 'close'", "new Option('never', '0')", "t('A') + ' ' + t('B')", "make('input', { type: 'submit', value: 'save' })"]) {
     assert.notDeepEqual(findUntranslated(source), [], source);
   }
   assert.deepEqual(inSources(/^(?!vendor|raftogram|languages\/translate).*\.js$/, findUntranslated), []);
@@ -21,6 +22,12 @@ test('no visible text bypasses the catalog, and none is glued from parts', () =>
 
 test('style sheets use logical properties, or say why not', () => {
   assert.deepEqual(inSources(/\.css$/, (text) => text.match(/^(?!.*\/\* physical: ).*([ {;](\w+-)*(left|right)[\w-]*:|: (left|right);).*/gm) ?? []), []);
+});
+
+test('style sheets have no words', () => {
+  const find = (text) => text.match(/[ {;]content:[^;}"']*["'][^"']*(?<!\\\w*)\p{L}[^"']*/gu) ?? [];
+  assert.equal(find('a::after { content: "new"; }').length, 1);
+  assert.deepEqual(inSources(/\.css$/, find), []);
 });
 
 test('a translation must have the placeholders and the plural forms', () => {

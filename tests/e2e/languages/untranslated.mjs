@@ -6,9 +6,10 @@ import { parse } from 'acorn';
 
 const TEXTS_OF = new Map([['t', 1], ['tParts', 1], ['tn', 2], ['tnParts', 2]]);
 const EXEMPT = /\/\/ .*not translated: \S/;
-const SHOWN_KEY = /^(aria-label|aria-description|title|placeholder|alt|label|textContent|submit)$/;
+const SHOWN_KEY = /^(aria-?([lL]abel|[dD]escription)|title|placeholder|alt|label|textContent|innerText|submit)$/;
 const CODE_KEY = /^(class|className|look|rel|style|autocomplete|aria-(describedby|labelledby|keyshortcuts)|rootMargin|authorization|d|viewBox)$/;
 const CODE_CALL = /^(querySelector(All)?|closest|matches|matchMedia|call|RegExp|RangeError|DOMException|watchPointer|includes|startsWith|endsWith)$/;
+const SHOWN_CALL = /^(replaceChildren|replaceWith|prepend|createTextNode|confirm|alert|setCustomValidity)$/;
 const CLASSES = /^[a-z -]*(\bbutton\b|[a-z]-[a-z§])[a-z§ -]*$/;
 const KEYS = /^(Enter|Escape|Tab|Backspace|Shift|Control|Alt|Meta)$/;
 const PROSE = /(^|[ “(])[A-Z][a-z’]+($|[ .,:…?!])|(^| )[a-z’]+,? [a-z§“][a-z’]*($|[ .,:…§])|§,? \(?[a-z]{2,}($|[ .,)])|^[,.:]? \(?[a-z]{2,}[ )]?$/;
@@ -27,7 +28,8 @@ function useOf(node, key, index, use) {
   if (key !== 'arguments') return 'unknown';
   if (callee === 'setAttribute') return index === 1 ? byKey(node.arguments[0].value) : 'code';
   if (CODE_CALL.test(callee)) return 'code';
-  const isShown = { make: index > 1, setText: index === 1, icon: index === 1, button: index === 0, field: true, replaceChildren: true }[callee];
+  const isShown = { make: index > 1, setText: index === 1, icon: index === 1, button: index === 0, field: true, Option: index === 0,
+    append: index > 0 || node.arguments.length === 1 }[callee] ?? SHOWN_CALL.test(callee);
   return isShown === true ? 'shown' : 'unknown';
 }
 
@@ -44,10 +46,15 @@ function problemOfCall({ arguments: all }, count) {
 
 const isSentence = ({ callee, arguments: all }) => /^(explain|describe)/.test(callee?.name) || (TEXTS_OF.has(callee?.name) && /[.?!…](\||$)/.test(all[0].value));
 
+const isLabeledByValue = ({ properties = [] }) => properties.some(({ key, value }) => nameOf(key) === 'type' && /^(submit|button)$/.test(value.value)) &&
+  properties.some(({ key, value }) => nameOf(key) === 'value' && value.raw);
+
 /** A sentence stands alone, or beside others in sentences(), which knows how a language separates them. */
 function problemOfGlue(node) {
   if (node.type === 'NewExpression' && TEXTS_OF.has(node.arguments[0]?.callee?.name) && !isSentence(node.arguments[0])) return 'an error must be a whole sentence';
   if (TEXTS_OF.has(node.callee?.name) && node.arguments.at(-1).properties?.some(({ value }) => value && isSentence(value))) return 'a sentence is no placeholder';
+  if (node.operator === '+' && [node.left, node.right].some((side) => TEXTS_OF.has(side?.callee?.name))) return 'use one text with placeholders';
+  if (node.arguments?.[0]?.value === 'input' && isLabeledByValue(node.arguments[1] ?? {})) return 'outside the catalog: a button’s value';
   const isSpaced = node.type === 'TemplateLiteral' && node.quasis.some(({ value }) => value.raw === ' ');
   return isSpaced && node.expressions.some(isSentence) ? 'join sentences with sentences()' : '';
 }
