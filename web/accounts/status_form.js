@@ -1,11 +1,10 @@
 // Sets the user's status and "do not disturb".
 import { make } from '../lib/dom.js';
 import { button, field, form, input, select } from '../lib/forms.js';
-import { endTime, statusOf } from '../people/status.js';
+import { STATUS_BYTES_MAX, endTime, statusOf } from '../people/status.js';
 import { actions } from '../store/actions.js';
 import { t } from '../languages/translate.js';
 
-const TEXT_BYTES_MAX = 256;
 const HOUR_MS = 3600000;
 const MORNING_HOUR = 8;
 
@@ -33,7 +32,7 @@ const ENDS = [
  * @returns {HTMLElement}
  */
 export function statusSection({ userId, onProfileChange }) {
-  const text = input('status-text', { autocomplete: 'off', dir: 'auto', placeholder: t('On holiday') }, { bytesMax: TEXT_BYTES_MAX });
+  const text = input('status-text', { autocomplete: 'off', dir: 'auto', placeholder: t('On holiday') }, { bytesMax: STATUS_BYTES_MAX });
   const quiet = make('input', { id: 'status-quiet', type: 'checkbox' });
   const end = select('status-end', []);
   let ends = ENDS;

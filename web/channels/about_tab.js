@@ -3,6 +3,7 @@ import { isOfInputMethod } from '../lib/composition.js';
 import { confirmed } from '../lib/confirm.js';
 import { icon, make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe, field, form, input } from '../lib/forms.js';
+import { TOPIC_BYTES_MAX } from './details.js';
 import { isGuest } from '../guests/guests.js';
 import { memory } from '../lib/memory.js';
 import { openMakePrivate } from '../make_private/make_private_dialog.js';
@@ -18,8 +19,6 @@ import { explainWrite } from '../lib/errors.js';
 
 /** @typedef {import('./details.js').Details} Details */
 /** @typedef {import('./details.js').Channel} Channel */
-
-const TOPIC_BYTES_MAX = 1024;
 
 /** @param {Channel} channel */
 function factsOf(channel) {

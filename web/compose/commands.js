@@ -1,9 +1,10 @@
 // The commands of the message box. This file is part of the first load: a command must never be taken for a message
 // because a module is missing.
 import { confirmed } from '../lib/confirm.js';
+import { TOPIC_BYTES_MAX } from '../channels/details.js';
 import { isGuest } from '../guests/guests.js';
 import { nameText } from '../people/names.js';
-import { statusOf } from '../people/status.js';
+import { STATUS_BYTES_MAX, statusOf } from '../people/status.js';
 import { cut } from '../lib/text.js';
 import { CommandLookUps, mentionAt, typedMentions } from './typed_mentions.js';
 import { actions } from '../store/actions.js';
@@ -112,9 +113,15 @@ async function invite(rest, { channels, details, channelId }) {
   return userIds.length > 1 ? t('{names} are members of this channel.', { names }) : t('{name} is a member of this channel.', { name: names }); // some may have been before
 }
 
+/** @type {(text: string, bytesMax: number) => string} A node would refuse it in English. */
+function within(text, bytesMax) {
+  if (cut(text, { bytesMax }) === text) return text;
+  throw new Error(tn('This is too long: use at most {count} byte.', 'This is too long: use at most {count} bytes.', bytesMax, { count: bytesMax }));
+}
+
 /** @type {NonNullable<Command['run']>} */
 async function setStatus(rest, { login, onProfileChange }) {
-  const text = rest.toLowerCase() === 'clear' ? '' : rest;
+  const text = rest.toLowerCase() === 'clear' ? '' : within(rest, STATUS_BYTES_MAX);
   const before = statusOf(login.subject);
   const quiet = before?.isQuiet ? { isQuiet: true, untilUnixMs: before.untilUnixMs } : {};
   await actions.submit('status', login.subject, { text, ...quiet });
@@ -140,7 +147,7 @@ export const COMMANDS = [
     takes: t('text|what follows a command'),
     about: t('Set the topic of this conversation'),
     isOfChannel: true,
-    run: (rest, { details, channelId }) => details.setTopic(channelId, rest).then((isStored) => (isStored ? t('The topic is set.') : QUEUED)),
+    run: (rest, { details, channelId }) => details.setTopic(channelId, within(rest, TOPIC_BYTES_MAX)).then((isStored) => (isStored ? t('The topic is set.') : QUEUED)),
   },
   { name: 'invite', takes: t('@person'), about: t('Add people to this channel'), needsLogin: true, isOfChannel: true, isNotForGuests: true, run: invite },
   {

@@ -3,6 +3,7 @@ import { directory } from './directory.js';
 import { actions } from '../store/actions.js';
 import { locale, t } from '../languages/translate.js';
 
+export const STATUS_BYTES_MAX = 256;
 const ASK_MS = 3000;
 
 export const endTime = new Intl.DateTimeFormat(locale, { month: 'short', day: 'numeric', hour: 'numeric', minute: '2-digit' });

@@ -89,6 +89,15 @@ test('a translation is text, a missing one is English, and a name cannot pass fo
   await see(page, '[lang="en"] #threads-button', 'Threads');
 });
 
+test('a topic or a status that is too long is refused in the language of the page', async () => {
+  const page = await scene.open(scene.bob, '#general', { locale: 'de' });
+  for (const [command, count] of [['topic', /1\.?024/], ['status', /256/]]) {
+    await page.fill('#composer-text', `/${command} ${'ü'.repeat(600)}`);
+    await page.press('#composer-text', 'Enter');
+    await page.getByText(new RegExp(`/${command}.*Zu lang.*${count.source}`)).waitFor();
+  }
+});
+
 test('a browser of another language gets English with English dates, and loads no catalog', async () => {
   const page = await scene.open(scene.root, '#general', { locale: 'fi-FI' });
   assert.match(await page.locator('#messages time').first().getAttribute('title'), /day,? \d+ [A-Z]\w+ \d{4}/);
