@@ -1,6 +1,6 @@
 // For ./do generate: extracts en.json, drops the other catalogs' unused entries, checks the rest, and writes the lists
-// of languages for the web UI and the node. With --check, or if a catalog has a fault, it changes nothing. It runs in
-// the repository's root.
+// of languages for the web UI and the node. With --check, it changes nothing, and while a catalog has an error, only
+// en.json. It runs in the repository's root.
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { findProblems, formsByCount, formsOf } from './catalogs.mjs';
 import { extract } from './extract.mjs';
@@ -57,10 +57,11 @@ for (const [tag, catalog] of [...catalogs].slice(1)) {
   const used = Object.entries(catalog).filter(([key]) => sources.has(key));
   const unused = Object.keys(catalog).filter((key) => !sources.has(key));
   if (unused.length > 0) wanted.set(`${FOLDER}/${tag}.json`, jsonOf(used));
-  for (const key of unused) console.log(`generate: ${tag}.json loses an entry that no source has: ${JSON.stringify(key)}: ${JSON.stringify(catalog[key])}`);
+  for (const key of unused) console.log(`generate: ${tag}.json has an entry that no source uses, which is to be removed: ${JSON.stringify(key)}: ${JSON.stringify(catalog[key])}`);
   if (used.length < sources.size) console.log(`generate: ${tag}.json lacks ${sources.size - used.length} of ${sources.size} texts, which stay English`);
 }
-for (const [path, text] of problems.length > 0 ? [] : wanted) {
+if (problems.length > 0) problems.push('correct or delete these entries; until then only en.json is written');
+for (const [path, text] of [...wanted].slice(0, problems.length > 0 ? 1 : undefined)) {
   if (existsSync(path) && readFileSync(path, 'utf8') === text) continue;
   if (process.argv.includes('--check')) {
     problems.push(`${path} is out of date; run ./do generate`);

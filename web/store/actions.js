@@ -29,8 +29,8 @@ export function isTransient(error) {
 /** @param {any} error Whether no node, or no quorum, has responded. */
 export const isUnreachable = (error) => ['NOT_CONNECTED', 'CONNECTION_LOST', 'TIMEOUT', 'NO_QUORUM', 'COMMIT_UNKNOWN'].includes(error.reason);
 
-/** @param {Error} error A copy, since the client may give one error to several calls. */
-const withDoubt = (error) => Object.assign(Object.create(error), { outcomeUnknown: true });
+/** @param {any} error A copy, since the client may give one error to several calls. */
+const withDoubt = (error) => Object.assign(new Error(error.message), error, { outcomeUnknown: true });
 
 /** @param {{kind: string, key: string}} action */
 const slotOf = ({ kind, key }) => `${kind} ${key}`;
