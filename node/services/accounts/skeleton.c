@@ -5,6 +5,7 @@
 #include "languages/languages.h"
 #include "services/accounts/confusables.h"
 
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <utf8proc.h>
@@ -141,21 +142,28 @@ static bool has_translated_label(const struct buf *skeleton)
     return has_label;
 }
 
-/* Whether it is what a notification has in the place of a name, in any language. */
-static bool is_own_word(struct bytes name)
+/* The hashes of what a notification has in the place of a name, in every language. */
+static struct buf own_words;
+
+static void hash_own_words(void)
 {
     static const char *const words[] = {N_("Reminder"), N_("Somebody")};
-    uint64_t hashes[SKELETONS], own[SKELETONS];
-    bool is_own = !skeleton_hash(name, hashes);
     for (const struct language *each = shipped_languages; each->tag != NULL; each++) {
         for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
-            is_own |= !skeleton_hash(bytes_of_text(language_text(each, words[i])), own);
-            for (size_t k = 0; k < SKELETONS; k++) {
-                is_own |= own[k] == hashes[k];
-            }
+            uint64_t hashes[SKELETONS];
+            (void)skeleton_hash(bytes_of_text(language_text(each, words[i])), hashes);
+            buf_append(&own_words, hashes, sizeof(hashes));
         }
     }
-    return is_own;
+}
+
+static bool is_own_word(const struct buf *skeleton)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    pthread_once(&once, hash_own_words);
+    const uint64_t hash = checksum64(skeleton->data, skeleton->size);
+    return buf_failed(&own_words) ||
+           memmem(own_words.data, own_words.size, &hash, sizeof(hash)) != NULL;
 }
 
 bool skeleton_is_misleading(struct bytes name)
@@ -164,10 +172,10 @@ bool skeleton_is_misleading(struct bytes name)
     struct buf skeletons[SKELETONS] = {0};
     bool is_misleading = !map(name, append_visible, &visible) || !make_skeletons(name, skeletons) ||
                          contains(&visible, "@") || contains(&visible, "\"") ||
-                         contains(&visible, CLOSING_QUOTE) || is_own_word(name);
+                         contains(&visible, CLOSING_QUOTE);
     for (size_t i = 0; i < SKELETONS; i++) {
         is_misleading |= skeletons[i].size == 0 || contains(&skeletons[i], "webhook") ||
-                         has_translated_label(&skeletons[i]);
+                         has_translated_label(&skeletons[i]) || is_own_word(&skeletons[i]);
         buf_finish(&skeletons[i]);
     }
     buf_finish(&visible);
