@@ -3,7 +3,7 @@ import { isOfInputMethod } from '../lib/composition.js';
 import { confirmed } from '../lib/confirm.js';
 import { icon, make, setText } from '../lib/dom.js';
 import { CALL_OPTIONS, button, describe, field, form, input } from '../lib/forms.js';
-import { TOPIC_BYTES_MAX } from './details.js';
+import { TOPIC_BYTES_MAX } from '../lib/format.js';
 import { isGuest } from '../guests/guests.js';
 import { memory } from '../lib/memory.js';
 import { openMakePrivate } from '../make_private/make_private_dialog.js';

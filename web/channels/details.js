@@ -10,8 +10,6 @@ import { tab } from '../store/state.js';
 import { actions } from '../store/actions.js';
 import { locale, sentences, t, tn } from '../languages/translate.js';
 
-export const TOPIC_BYTES_MAX = 1024;
-
 /** @typedef {import('../raftogram.js').Channel} Channel */
 /** @typedef {'About' | 'Members' | 'Pins' | 'Notifications' | 'Settings'} TabName */
 /**

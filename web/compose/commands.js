@@ -1,7 +1,7 @@
 // The commands of the message box. This file is part of the first load: a command must never be taken for a message
 // because a module is missing.
 import { confirmed } from '../lib/confirm.js';
-import { TOPIC_BYTES_MAX } from '../channels/details.js';
+import { TOPIC_BYTES_MAX } from '../lib/format.js';
 import { isGuest } from '../guests/guests.js';
 import { nameText } from '../people/names.js';
 import { STATUS_BYTES_MAX, statusOf } from '../people/status.js';

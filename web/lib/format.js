@@ -11,6 +11,7 @@ const anyYear = new Intl.DateTimeFormat(locale, { day: 'numeric', month: 'long',
 
 export const TINTS = 8;
 export const ID_BYTES_MAX = 256;
+export const TOPIC_BYTES_MAX = 1024;
 const SLUG_CHARACTERS_MAX = 60;
 // All but the letters of ordinary spelling that NFKD replaces and NFC does not restore: Armenian և, Arabic
 // letters with a high hamza, Thai ำ, Lao ຳ, ໜ and ໝ, and Korean letters that stand alone.
