@@ -23,8 +23,11 @@ export async function scanInbox(client, unreadOnly, sinceMs = 0, itemsMin = 0) {
   return { items, isWhole: false };
 }
 
-/** @type {(client: Client, isKept: (channelId: string) => boolean) => Promise<void>} `isKept`: its own mark needs no item. */
-export async function checkOverrides(client, isKept) {
+/**
+ * `isKept`: its own mark needs no item. `mayHaveMoved`: nothing of it is removed.
+ * @type {(client: Client, isKept: (channelId: string) => boolean, mayHaveMoved?: (channelId: string) => boolean) => Promise<void>}
+ */
+export async function checkOverrides(client, isKept, mayHaveMoved = () => false) {
   const { all, entries } = overrides;
   const isFull = session.inboxUnread >= UNREAD_MAX;
   /** @type {(kind: string, timeOf: (value: number[]) => number) => ReturnType<typeof scanInbox>} */
@@ -42,6 +45,6 @@ export async function checkOverrides(client, isKept) {
   if (!opened.isWhole || !marked.isWhole) return;
   const used = new Set(items.map(({ channelId, sequence }) => `o${sequence}/${channelId}`));
   for (const item of items) if (item.root || !overrides.isOpened(item)) used.add(`u${item.root}/${item.channelId}`);
-  overrides.change(entries.filter(([channelId, field]) => !used.has(`${field}/${channelId}`) && !(field === 'u0' && isKept(channelId)))
+  overrides.change(entries.filter(([channelId, field]) => !used.has(`${field}/${channelId}`) && !(field === 'u0' && isKept(channelId)) && !mayHaveMoved(channelId))
     .map(([channelId, field]) => [channelId, field, null]));
 }

@@ -33,7 +33,8 @@ const keyOf = ({ channelId, root, item }) => `${root}/${item?.sequence}/${channe
 /** @param {Parts} parts The overrides of a channel that was made private follow it first, or they would be removed. */
 async function check(parts) {
   const { client, channels, timeline } = parts;
-  for (const channelId of [...overrides.all.keys()].filter((id) => !channels.isListed(id)).slice(0, MOVES_MAX)) {
+  const unlisted = [...overrides.all.keys()].filter((id) => !channels.isListed(id));
+  for (const channelId of unlisted.slice(0, MOVES_MAX)) {
     const error = await client.call('ReadHistory', { channelId, limit: 1 }).then(() => undefined, (problem) => problem);
     if (error && isPassing(error)) return;
     const newId = movedTo(error);
@@ -41,7 +42,8 @@ async function check(parts) {
     if (newId) overrides.change(own.flatMap(([id, field, value]) => [[id, field, null], [newId, field, value]]));
     else if (error?.reason === 'CHANNEL_NOT_FOUND') overrides.change(own.map(([id, field]) => [id, field, null]));
   }
-  await checkOverrides(client, (channelId) => !channels.hasListedJoined || channels.isListed(channelId) || channelId === timeline.channelId);
+  await checkOverrides(client, (channelId) => !channels.hasListedJoined || channels.isListed(channelId) || channelId === timeline.channelId,
+    (channelId) => !channels.isListed(channelId) && !unlisted.includes(channelId)); // the next check looks it up
   if (channels.hasListedJoined) await markOpened(parts);
 }
 

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
 import { assertNoComplaints, launch, textOfFrame, WITHOUT_WORKER } from '../lib/browser.mjs';
-import { RETRY, see } from '../lib/office.mjs';
+import { RETRY, interceptCalls, see } from '../lib/office.mjs';
 import { readAll } from '../lib/sidebar.mjs';
 import { SETUP_CODE, Team, join } from '../lib/team.mjs';
 
@@ -143,4 +143,21 @@ test('an inbox beyond the limit of its count still counts down', async () => {
   await see(page, '#inbox-count', '99+');
   await readCard('number 99');
   await see(page, '#inbox-count', /^99$/);
+});
+
+test('a mark follows a channel that is made private while the inbox is being checked', async () => {
+  await ann.call('CreateChannel', { channelId: 'midway' }, RETRY);
+  await join([ann, bob], 'midway');
+  let isHeld = false;
+  const held = [];
+  const release = await interceptCalls(page, (request) => isHeld && request.method === 'ListInbox' && !request.params.unreadOnly && held.push(request));
+  await see(page, '#channel-list', 'midway');
+  isHeld = true;
+  await markUnread('midway');
+  await until('the check', () => held.length > 0);
+  const { channel: { channelId } } = await ann.call('MakeChannelPrivate', { channelId: 'midway' }, RETRY);
+  await page.locator('#channel-list a[href="#midway"]').waitFor({ state: 'detached' });
+  isHeld = false;
+  held.forEach(release);
+  await until('the move', async () => await preferenceOf(channelId) && !await preferenceOf('midway'), { timeout: 20000 });
 });
