@@ -119,9 +119,10 @@ test('a mention shows although the cluster missed a read mark, and the count of 
 
   await link.click();
   await toggleMute(page);
-  await page.locator('#messages [data-sequence="1"]').press('u');
-  await link.getByLabel('2 unread messages').waitFor();
   await link.locator('.mentions:empty').waitFor({ state: 'attached' });
+  await bob.send({ channelId, text: 'without a mention, whose badge would replace the count' });
+  await page.locator('#messages [data-sequence="3"]').press('u');
+  await link.getByLabel('1 unread message').waitFor();
   assert.deepEqual(await findings(page, '#channel-list'), []);
   await page.goto(`${team.url}#general`);
   await root.call('DeleteChannel', { channelId }, RETRY);

@@ -125,10 +125,12 @@ test('reading a card that the sidebar has not counted yet leaves the earlier one
   const other = await team.open(browser, ann, '#home', WITHOUT_WORKER);
   let isHeld = false;
   await other.routeWebSocket(/\/ws$/, (socket) => socket.connectToServer().onMessage((frame) => {
-    if (!isHeld || !JSON.parse(textOfFrame(frame)).method) socket.send(frame);
+    if (!isHeld || JSON.parse(textOfFrame(frame)).method !== 'channels') socket.send(frame);
   }));
   await other.reload();
-  await see(other, '#channel-list', 'raced');
+  // The offline copy fills the sidebar before the page has connected.
+  await bob.send({ channelId: 'closed', text: 'live' });
+  await see(other, '.has-unread', 'closed');
   isHeld = true;
   await bob.call('SendMessages', { messages: ['@ann early', '@ann late'].map((text) => ({ channelId: 'raced', text })) }, RETRY);
   await other.click('#inbox-button');
