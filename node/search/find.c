@@ -4,7 +4,6 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/errors.h"
-#include "base/thread.h"
 #include "search/coverage.h"
 #include "search/database.h"
 #include "search/query.h"
@@ -34,6 +33,7 @@ struct candidate {
 struct finding {
     struct scan scan;
     struct search *search;
+    struct scheduler_entry entry;
     uint64_t generation; /* of the index that is scanned */
     const struct search_request *request;
     struct query query;
@@ -41,7 +41,7 @@ struct finding {
     struct search_result *result;
     struct view *views; /* by ordinal */
     size_t view_count;
-    int read_error;    /* of the chat, or ERR_TIMEOUT while its messages are checked */
+    int read_error;    /* of the chat, during a scan */
     bool is_narrowing; /* the scan was stopped, to be repeated for the readable channels */
 
     /* The round. */
@@ -192,9 +192,14 @@ static int add_candidate(struct scan *scan, const struct document *document)
     return finding->read_error;
 }
 
-static bool is_late(const struct finding *finding)
+/* Between two steps of the search. Errors: ERR_TIMEOUT. */
+static int yield_or_time_out(struct finding *finding, bool may_yield)
 {
-    return clock_monotonic_ns(clock_system()) >= finding->request->deadline_ns;
+    const uint64_t now_ns = clock_monotonic_ns(clock_system());
+    if (now_ns >= finding->request->deadline_ns) {
+        return ERR_TIMEOUT;
+    }
+    return may_yield ? scheduler_yield(&finding->search->scheduler, &finding->entry, now_ns) : 0;
 }
 
 /* A full disk, an erasure and a shutdown all wait for the scans of the index that they close. */
@@ -208,7 +213,10 @@ static int enter_zone(struct scan *scan)
         finding->count > finding->sorted_count) {
         select_candidates(finding);
     }
-    return is_late(finding) ? ERR_TIMEOUT : 0;
+    atomic_uint *paused_count = &finding->search->paused_scan_count;
+    int rc = yield_or_time_out(finding, atomic_fetch_add(paused_count, 1) < PAUSED_SCANS_MAX);
+    atomic_fetch_sub(paused_count, 1);
+    return rc;
 }
 
 static int scan_round(struct finding *finding, struct scanner *scanner)
@@ -235,6 +243,57 @@ static int scan_round(struct finding *finding, struct scanner *scanner)
     }
     select_candidates(finding);
     return rc;
+}
+
+/* ---- scanners ---- */
+
+/* `*out` is NULL if none is idle. Errors: ERR_CLOSED (there is no index of this generation). */
+static int take_scanner(struct search *search, uint64_t generation, struct scanner **out)
+{
+    pthread_mutex_lock(&search->channels.lock);
+    const bool is_open = search->is_readable && search->generation == generation;
+    if (is_open) {
+        search->scanning_count++;
+        *out = search->idle_count > 0 ? search->idle_scanners[--search->idle_count] : NULL;
+    }
+    pthread_mutex_unlock(&search->channels.lock);
+    return is_open ? 0 : ERR_CLOSED;
+}
+
+static void return_scanner(struct search *search, struct scanner *scanner, bool is_damaged)
+{
+    pthread_mutex_lock(&search->channels.lock);
+    if (scanner != NULL && search->idle_count < SCHEDULER_SLOTS) {
+        search->idle_scanners[search->idle_count++] = scanner;
+    } else {
+        scanner_close(scanner);
+    }
+    search->scanning_count--;
+    if (is_damaged) {
+        search->is_damaged = true;
+        search_wake(search);
+    }
+    pthread_cond_broadcast(&search->changed);
+    pthread_mutex_unlock(&search->channels.lock);
+}
+
+/* Finds the round's candidates. Errors: also ERR_CLOSED (the index is being replaced). */
+static int scan_index(struct finding *finding)
+{
+    struct search *search = finding->search;
+    struct scanner *scanner = NULL;
+    int rc = take_scanner(search, finding->generation, &scanner);
+    if (rc != 0) {
+        return rc;
+    }
+    rc = scanner == NULL ? scanner_open(search->dir, &scanner) : 0;
+    rc = rc == 0 ? scan_round(finding, scanner) : rc;
+    /* Opening may also fail for lack of file descriptors, which is no damage. */
+    const bool is_unreadable = rc == ERR_CORRUPT || (rc == ERR_IO && scanner != NULL);
+    const bool is_damaged =
+        (is_unreadable && finding->read_error == 0) || database_check(search->dir) != 0;
+    return_scanner(search, scanner, is_damaged);
+    return is_damaged ? ERR_CLOSED : rc;
 }
 
 /* ---- hits ---- */
@@ -294,7 +353,7 @@ static int check_round(struct finding *finding)
             result->is_partial = result->count < finding->request->limit;
             break;
         }
-        if (is_late(finding)) {
+        if (yield_or_time_out(finding, true) != 0) {
             return ERR_TIMEOUT;
         }
         struct content content;
@@ -312,99 +371,33 @@ static int check_round(struct finding *finding)
     return 0;
 }
 
-/* Returns the scanner's error, and leaves that of the chat in read_error. */
-static int run_rounds(struct finding *finding, struct scanner *scanner)
+/* Errors: also ERR_CLOSED (the index is being replaced). */
+static int run_rounds(struct finding *finding)
 {
     size_t wanted = finding->request->limit + finding->request->limit / 4 + 1;
     for (;; wanted *= ROUND_GROWTH) {
         size_t reads_left = SEARCH_READS_MAX - finding->reads;
         finding->wanted = wanted <= reads_left ? wanted : reads_left + 1;
-        int rc = scan_round(finding, scanner);
-        if (finding->read_error != 0) {
-            return 0;
-        }
+        int rc = scan_index(finding);
         if (rc != 0) {
             return rc;
         }
-        finding->read_error = check_round(finding);
-        if (finding->read_error != 0 || finding->result->has_more ||
-            finding->count < finding->wanted) {
-            return 0;
+        rc = check_round(finding);
+        if (rc != 0 || finding->result->has_more || finding->count < finding->wanted) {
+            return rc;
         }
     }
 }
 
-/* ---- scanners ---- */
-
-/* Under the lock. */
-static bool has_scanner_for(const struct search *search, const void *client)
+static int run_scheduled(struct finding *finding)
 {
-    bool has_one = false;
-    for (size_t i = 0; i < search->scanning_count; i++) {
-        has_one |= client != NULL && search->scanning_clients[i] == client;
-    }
-    return search->scanning_count < (has_one ? SHARED_SCANNERS_MAX : SCANNERS_MAX);
-}
-
-/* `*out` is NULL if none is open yet. Errors: ERR_CLOSED (there is no index of this generation),
- * ERR_TIMEOUT. */
-static int take_scanner(struct search *search, uint64_t generation,
-                        const struct search_request *request, struct scanner **out)
-{
-    int rc = 0;
-    pthread_mutex_lock(&search->channels.lock);
-    while (rc == 0 && search->is_readable && !has_scanner_for(search, request->client)) {
-        rc = thread_wait_until(&search->changed, &search->channels.lock, request->deadline_ns)
-                 ? 0
-                 : ERR_TIMEOUT;
-    }
-    if (rc == 0 && (!search->is_readable || search->generation != generation)) {
-        rc = ERR_CLOSED;
-    }
+    struct scheduler *scheduler = &finding->search->scheduler;
+    int rc = scheduler_enter(scheduler, &finding->entry);
     if (rc == 0) {
-        search->scanning_clients[search->scanning_count++] = request->client;
-        *out = search->idle_count > 0 ? search->idle_scanners[--search->idle_count] : NULL;
+        rc = run_rounds(finding);
     }
-    pthread_mutex_unlock(&search->channels.lock);
+    scheduler_leave(scheduler, &finding->entry);
     return rc;
-}
-
-static void return_scanner(struct search *search, const void *client, struct scanner *scanner,
-                           bool is_damaged)
-{
-    pthread_mutex_lock(&search->channels.lock);
-    size_t at = 0;
-    while (search->scanning_clients[at] != client) {
-        at++;
-    }
-    search->scanning_clients[at] = search->scanning_clients[--search->scanning_count];
-    if (scanner != NULL) {
-        search->idle_scanners[search->idle_count++] = scanner;
-    }
-    if (is_damaged) {
-        search->is_damaged = true;
-        search_wake(search);
-    }
-    pthread_cond_broadcast(&search->changed);
-    pthread_mutex_unlock(&search->channels.lock);
-}
-
-/* Errors: also ERR_CLOSED (the index is being replaced). */
-static int scan_index(struct finding *finding)
-{
-    struct search *search = finding->search;
-    struct scanner *scanner = NULL;
-    int rc = take_scanner(search, finding->generation, finding->request, &scanner);
-    if (rc != 0) {
-        return rc;
-    }
-    rc = scanner == NULL ? scanner_open(search->dir, &scanner) : 0;
-    rc = rc == 0 ? run_rounds(finding, scanner) : rc;
-    /* Opening may also fail for lack of file descriptors, which is no damage. */
-    bool is_damaged =
-        rc == ERR_CORRUPT || (rc == ERR_IO && scanner != NULL) || database_check(search->dir) != 0;
-    return_scanner(search, finding->request->client, scanner, is_damaged);
-    return is_damaged ? ERR_CLOSED : rc != 0 ? rc : finding->read_error;
 }
 
 /* ---- the search ---- */
@@ -459,6 +452,7 @@ static int find_once(struct search *search, const struct search_request *request
     struct finding finding = {
         .scan = {.found = add_candidate, .enters_zone = enter_zone},
         .search = search,
+        .entry = {.client = request->client, .deadline_ns = request->deadline_ns},
         .generation = generation,
         .request = request,
         .result = out,
@@ -466,7 +460,7 @@ static int find_once(struct search *search, const struct search_request *request
                                            : (struct search_place){INT64_MAX, UINT64_MAX, 0},
     };
     int rc = prepare(&finding);
-    rc = rc == 0 ? scan_index(&finding) : rc;
+    rc = rc == 0 ? run_scheduled(&finding) : rc;
     query_finish(&finding.query);
     query_finish(&finding.excluded);
     free(finding.candidates);

@@ -63,6 +63,7 @@ int search_open(const struct search_options *options, struct search **out)
         .read = read_stats,
         .context = search,
     };
+    scheduler_init(&search->scheduler);
     pthread_cond_init(&search->wake, NULL);
     pthread_cond_init(&search->changed, NULL);
     int rc = channels_init(&search->channels, options->chat, options->patterns);
@@ -113,6 +114,7 @@ void search_destroy(struct search *search)
     buf_finish(&search->languages);
     pthread_cond_destroy(&search->changed);
     pthread_cond_destroy(&search->wake);
+    scheduler_finish(&search->scheduler);
     free(search);
 }
 

@@ -70,7 +70,7 @@ struct search_request {
     size_t limit;
     uint64_t wait_until_ns; /* for the index to cover what the chat has applied; monotonic */
     uint64_t deadline_ns;
-    const void *client; /* searches with the same one never take all scanners; may be NULL */
+    const void *client; /* searches with the same one share one turn under load; may be NULL */
     /* Finds a channel as the caller sees it. Errors: ERR_NOT_FOUND (it may not read it), those of
      * the store. */
     int (*find_channel)(void *context, struct bytes stored_id, struct channel_info *out);

@@ -4,13 +4,14 @@
 
 #include "search/reclaim.h"
 #include "search/scanner.h"
+#include "search/scheduler.h"
 #include "search/search.h"
 
 #include <limits.h>
 
-#define SCANNERS_MAX 8 /* searches that read the index at a time */
-/* While so many are taken, only a client that has none gets one. */
-#define SHARED_SCANNERS_MAX 3
+/* A search that yields during a scan keeps its scanner, with two file descriptors and a page cache.
+ * Beyond this number it yields only after the scan. */
+#define PAUSED_SCANS_MAX 16
 
 /* The indexing thread's own. */
 struct indexer {
@@ -27,12 +28,13 @@ struct search {
     struct buf languages;
     struct channels channels;
     struct indexer indexer;
+    struct scheduler scheduler;
     pthread_t thread;
     struct metric_source metrics;
 
     /* Under channels.lock. */
     pthread_cond_t wake;    /* for the indexer */
-    pthread_cond_t changed; /* for those who wait for it, or for a scanner */
+    pthread_cond_t changed; /* for those who wait for it, or for the end of all scans */
     bool has_thread;
     bool is_woken;
     bool is_stopping;
@@ -42,11 +44,11 @@ struct search {
     uint64_t erasures_asked;
     uint64_t erasures_done;
     int erasure_error;
-    struct scanner *idle_scanners[SCANNERS_MAX];
+    struct scanner *idle_scanners[SCHEDULER_SLOTS];
     size_t idle_count;
     size_t scanning_count;
-    const void *scanning_clients[SCANNERS_MAX]; /* the first `scanning_count` */
 
+    atomic_uint paused_scan_count;
     atomic_bool is_paused;
     atomic_uint_fast64_t index_bytes;
     atomic_uint_fast64_t indexed_count;

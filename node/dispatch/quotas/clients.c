@@ -256,6 +256,15 @@ bool clients_enter(struct clients *clients, const struct dispatch_caller *caller
     return is_allowed;
 }
 
+uint32_t clients_count(struct clients *clients, const struct client *client,
+                       enum client_share share)
+{
+    pthread_mutex_lock(&clients->lock);
+    const uint32_t count = client->counts[share];
+    pthread_mutex_unlock(&clients->lock);
+    return count;
+}
+
 void clients_leave(struct clients *clients, struct client *client, enum client_share share)
 {
     if (client == NULL) {

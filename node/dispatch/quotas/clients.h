@@ -34,6 +34,9 @@ bool clients_enter(struct clients *clients, const struct dispatch_caller *caller
                    enum client_share share, struct client **out, struct dispatch_status *status);
 /* True if the caller is counted as this client, or if `client` is NULL: nothing is counted. */
 bool clients_is_caller(const struct client *client, const struct dispatch_caller *caller);
+/* Returns how many of these the client has now. */
+uint32_t clients_count(struct clients *clients, const struct client *client,
+                       enum client_share share);
 /* Accepts NULL for `client`. */
 void clients_leave(struct clients *clients, struct client *client, enum client_share share);
 /* Counts a request that belongs to a call which is counted already: a frame of a stream. */

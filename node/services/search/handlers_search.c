@@ -13,7 +13,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SEARCHES_MAX (2 * CLIENT_SEARCHES_MAX) /* at a time */
+/* At a time. The places beyond the shared ones go only to a client's first few searches. */
+#define SEARCHES_MAX 256
+#define SHARED_SEARCHES_MAX (2 * CLIENT_SEARCHES_MAX)
+#define RESERVED_CLIENT_SEARCHES 2
 #define SEARCH_PRIORITY 5
 #define SEARCH_WAIT_NS (2 * NS_PER_S) /* for the index */
 #define SEARCH_NS_MAX (10 * NS_PER_S)
@@ -315,7 +318,10 @@ static bool start_thread(struct work *work, struct client *client)
         return false;
     }
     *job = (struct search_job){work, client};
-    if (atomic_fetch_add(running_count(dispatch), 1) >= SEARCHES_MAX ||
+    const bool has_few =
+        clients_count(dispatch->clients, client, CLIENT_SEARCH) <= RESERVED_CLIENT_SEARCHES;
+    const unsigned limit = has_few ? SEARCHES_MAX : SHARED_SEARCHES_MAX;
+    if (atomic_fetch_add(running_count(dispatch), 1) >= limit ||
         dispatch_run_apart(dispatch, run_search, job) != 0) {
         atomic_fetch_sub(running_count(dispatch), 1);
         free(job);

@@ -232,7 +232,7 @@ describe('search', () => {
     assert.deepEqual(filesWith(follower.dataDir, 'ylophonist'), []);
   });
 
-  test('one client cannot take all searches', async () => {
+  test('a few clients cannot take all searches', async () => {
     const dir = join(follower.dataDir, 'search');
     await say('general', 'awaited');
     await restart(follower, () => { // without an index, every search keeps its place for 2 s
@@ -240,9 +240,13 @@ describe('search', () => {
       writeFileSync(dir, '');
     });
     const ask = (caller) => team.grpc(follower, caller, 'SearchMessages', { query: 'awaited' });
-    const greedy = team.as('greedy', 'reader');
-    const flood = Array.from({ length: 130 }, () => ask(greedy));
-    await assert.rejects(Promise.all(flood), /OVERLOADED: this client has 64 searches/);
+    const flood = [];
+    for (const [subject, refusal] of [['greedy', /OVERLOADED: this client has 64 searches/], ['second', /OVERLOADED/], ['third', /OVERLOADED/]]) {
+      const caller = team.as(subject, 'reader');
+      const searches = Array.from({ length: 70 }, () => ask(caller));
+      flood.push(...searches);
+      await assert.rejects(Promise.all(searches), refusal);
+    }
     assert.equal((await ask(reader)).isPartial, true);
     await Promise.allSettled(flood);
     rmSync(dir);

@@ -201,8 +201,8 @@ static void test_a_reader_of_few_channels_does_not_pay_for_the_others(void **sta
     searching_close(&s);
 }
 
-/* Searches that each begin the next while they hold a scanner. Each letter is one's client, and the
- * last one gets no scanner. */
+/* Searches that each begin the next while they hold a slot. Each letter is one's client, and the
+ * last one gets no slot. */
 struct nest {
     struct searching *searching;
     const char *clients;
@@ -241,7 +241,7 @@ static int search_nested(struct nest *nest)
     return rc;
 }
 
-static void test_busy_clients_leave_scanners_to_others(void **state)
+static void test_busy_clients_leave_slots_to_others(void **state)
 {
     struct searching s;
     open_with_channels(&s, 0);
@@ -624,7 +624,7 @@ int main(void)
         cmocka_unit_test(test_the_deadline_also_ends_the_checks_after_a_scan),
         cmocka_unit_test(test_unreadable_messages_use_no_budget),
         cmocka_unit_test(test_a_reader_of_few_channels_does_not_pay_for_the_others),
-        cmocka_unit_test(test_busy_clients_leave_scanners_to_others),
+        cmocka_unit_test(test_busy_clients_leave_slots_to_others),
         cmocka_unit_test(test_a_scan_ends_when_the_index_must_go),
         cmocka_unit_test(test_a_page_of_long_messages_is_cut),
         cmocka_unit_test(test_the_index_yields_its_space_and_only_readable_lag_counts),

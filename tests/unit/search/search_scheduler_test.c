@@ -1,0 +1,156 @@
+/* Slow searches yield to others. */
+#include "search_fixture.h"
+
+#include "search/search_internal.h"
+
+/* Searches that fill all slots, and one more that arrives meanwhile. */
+struct contest {
+    struct searching searching;
+    atomic_uint stalled_count;
+    atomic_bool may_resume;
+    atomic_bool has_newcomer_run;
+    size_t active_count; /* when the newcomer ran */
+};
+
+struct searcher {
+    struct contest *contest;
+    struct search_request request;
+    struct search_result result;
+    int rc;
+    pthread_t thread;
+    unsigned lookup_count;
+};
+
+static uint64_t now(void)
+{
+    return clock_monotonic_ns(clock_system());
+}
+
+static size_t count_active(struct contest *contest)
+{
+    struct scheduler *scheduler = &contest->searching.search->scheduler;
+    pthread_mutex_lock(&scheduler->lock);
+    const size_t count = scheduler->active_count;
+    pthread_mutex_unlock(&scheduler->lock);
+    return count;
+}
+
+/* One search resumes. The others keep their slots until the newcomer has run. */
+static int find_slowly(void *context, struct bytes id, struct channel_info *out)
+{
+    struct searcher *searcher = context;
+    struct contest *contest = searcher->contest;
+    if (searcher->lookup_count++ == 0 && contest->stalled_count++ == 0) {
+        const uint64_t slice_end_ns = now() + SCHEDULER_SLICE_NS;
+        AWAIT(contest->may_resume && now() >= slice_end_ns);
+    } else {
+        AWAIT(contest->has_newcomer_run);
+    }
+    return find_readable(&contest->searching, id, out);
+}
+
+static int find_as_newcomer(void *context, struct bytes id, struct channel_info *out)
+{
+    struct contest *contest = ((struct searcher *)context)->contest;
+    if (!contest->has_newcomer_run) {
+        contest->active_count = count_active(contest);
+        CHANGE(contest->has_newcomer_run = true);
+    }
+    return find_readable(&contest->searching, id, out);
+}
+
+static void *run_searcher(void *context)
+{
+    struct searcher *searcher = context;
+    searcher->rc =
+        search_find(searcher->contest->searching.search, &searcher->request, &searcher->result);
+    return NULL;
+}
+
+static void start_searcher(struct contest *contest, struct searcher *searcher, bool is_slow)
+{
+    *searcher =
+        (struct searcher){.contest = contest, .request = request_for(&contest->searching, "tea")};
+    searcher->request.client = searcher->request.context = searcher;
+    searcher->request.find_channel = is_slow ? find_slowly : find_as_newcomer;
+    assert_int_equal(pthread_create(&searcher->thread, NULL, run_searcher, searcher), 0);
+}
+
+/* Each channel gets a shard of its own, so a scan can yield between two of them. */
+static void check_newcomer_overtakes(size_t channel_count)
+{
+    static const char *const ids[] = {"a", "b"};
+    struct contest contest = {0};
+    struct searching *s = &contest.searching;
+    searching_open(s, 1);
+    for (size_t i = 0; i < channel_count; i++) {
+        apply(&s->chat, create_command(ids[i], ""));
+        apply(&s->chat, send_command(ids[i], "", "tea"));
+        assert_int_equal(count_hits(s, "tea"), i + 1);
+    }
+    struct searcher searchers[SCHEDULER_SLOTS + 1];
+    for (size_t i = 0; i < SCHEDULER_SLOTS; i++) {
+        start_searcher(&contest, &searchers[i], true);
+    }
+    AWAIT(contest.stalled_count == SCHEDULER_SLOTS);
+    start_searcher(&contest, &searchers[SCHEDULER_SLOTS], false);
+    AWAIT(count_active(&contest) == SCHEDULER_SLOTS + 1);
+    assert_false(contest.has_newcomer_run);
+    CHANGE(contest.may_resume = true);
+    for (size_t i = 0; i <= SCHEDULER_SLOTS; i++) {
+        pthread_join(searchers[i].thread, NULL);
+        assert_int_equal(searchers[i].rc, 0);
+        assert_int_equal(searchers[i].result.count, channel_count);
+        search_result_finish(&searchers[i].result);
+    }
+    assert_int_equal(contest.active_count, SCHEDULER_SLOTS + 1);
+    searching_close(s);
+}
+
+static void test_a_slow_search_yields_while_it_checks_messages(void **state)
+{
+    check_newcomer_overtakes(1);
+}
+
+static void test_a_slow_search_yields_while_it_scans(void **state)
+{
+    check_newcomer_overtakes(2);
+}
+
+/* With a deadline of 0, an entry that would have to wait times out, and stays until it leaves. */
+static void test_slots_go_round_and_a_backlog_gives_no_advantage(void **state)
+{
+    enum { BACKLOG = SCHEDULER_SLOTS, EARLY, LATE, COUNT };
+    struct scheduler scheduler;
+    struct scheduler_entry entries[COUNT];
+    scheduler_init(&scheduler);
+    for (size_t i = 0; i < COUNT; i++) {
+        entries[i] = (struct scheduler_entry){.client = &entries[i == BACKLOG ? 0 : i]};
+        assert_int_equal(scheduler_enter(&scheduler, &entries[i]), i < BACKLOG ? 0 : ERR_TIMEOUT);
+    }
+    scheduler_leave(&scheduler, &entries[0]);
+    assert_int_equal(entries[EARLY].state, SCHEDULER_RUNNING);
+    assert_int_equal(scheduler_yield(&scheduler, &entries[1], entries[1].slice_end_ns - 1), 0);
+    const size_t order[] = {LATE, BACKLOG, 1, 2};
+    for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); i++) {
+        assert_int_equal(entries[order[i]].state, SCHEDULER_READY);
+        assert_int_equal(scheduler_yield(&scheduler, &entries[i + 1], UINT64_MAX), ERR_TIMEOUT);
+        assert_int_equal(entries[order[i]].state, SCHEDULER_RUNNING);
+    }
+    for (size_t i = COUNT - 1; i > 0; i--) {
+        scheduler_leave(&scheduler, &entries[i]);
+    }
+    assert_int_equal(scheduler.active_count, 0);
+    assert_int_equal(scheduler.running_count, 0);
+    scheduler_finish(&scheduler);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_slow_search_yields_while_it_checks_messages),
+        cmocka_unit_test(test_a_slow_search_yields_while_it_scans),
+        cmocka_unit_test(test_slots_go_round_and_a_backlog_gives_no_advantage),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
