@@ -128,6 +128,7 @@ test('what waits at a logout is never sent, by any tab', async () => {
   await makeCuttable(other);
   await other.goto(page.url());
   await see(other, '#composer-text:enabled');
+  await see(other, '#cluster-sign', /Connected/);
   const sent = [];
   for (const tab of [page, other]) {
     tab.on('websocket', (socket) => socket.on('framesent', ({ payload }) => sent.push(payload)));

@@ -23,6 +23,7 @@ test('a page loads only what it shows, in its final place, and follows changes a
   const calls = [];
   const release = await interceptCalls(page, (request) => request.method.endsWith('Emoji') && calls.push(request) === 2);
   await see(page, '#messages', 'hello');
+  await see(page, '#cluster-sign', /Connected/);
   assert.deepEqual(calls, []);
 
   const { sequence } = await scene.root.send({ channelId: 'general', text: ':partyparrot: **go** `:partyparrot:` :later: :hi:' });

@@ -14,6 +14,7 @@ test('a group is completed, sent, highlighted for its members only, and shows wh
   const calls = [];
   await interceptCalls(member, ({ method, params }) => { if (method.endsWith('ListGroups')) calls.push(params); });
   await see(member, '#messages', 'hello');
+  await see(member, '#cluster-sign', /Connected/);
   assert.deepEqual(calls, []);
 
   await writer.fill('#composer-text', 'help @nig');

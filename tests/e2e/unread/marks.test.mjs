@@ -150,6 +150,9 @@ test('an inbox beyond the limit of its count still counts down', async () => {
 test('a mark follows a channel that is made private while the inbox is being checked', async () => {
   await ann.call('CreateChannel', { channelId: 'midway' }, RETRY);
   await join([ann, bob], 'midway');
+  // Or the check that is held could be one of an earlier override.
+  await readAll(page);
+  await until('no override', async () => !await preferenceOf('busy'));
   let isHeld = false;
   const held = [];
   const release = await interceptCalls(page, (request) => isHeld && request.method === 'ListInbox' && !request.params.unreadOnly && held.push(request));
