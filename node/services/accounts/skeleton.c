@@ -144,6 +144,7 @@ static bool has_translated_label(const struct buf *skeleton)
 
 /* The hashes of what a notification has in the place of a name, in every language. */
 static struct buf own_words;
+static bool is_own_word_missing;
 
 static void hash_own_words(void)
 {
@@ -151,7 +152,8 @@ static void hash_own_words(void)
     for (const struct language *each = shipped_languages; each->tag != NULL; each++) {
         for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
             uint64_t hashes[SKELETONS];
-            (void)skeleton_hash(bytes_of_text(language_text(each, words[i])), hashes);
+            is_own_word_missing |=
+                !skeleton_hash(bytes_of_text(language_text(each, words[i])), hashes);
             buf_append(&own_words, hashes, sizeof(hashes));
         }
     }
@@ -162,7 +164,7 @@ static bool is_own_word(const struct buf *skeleton)
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once(&once, hash_own_words);
     const uint64_t hash = checksum64(skeleton->data, skeleton->size);
-    return buf_failed(&own_words) ||
+    return is_own_word_missing || buf_failed(&own_words) ||
            memmem(own_words.data, own_words.size, &hash, sizeof(hash)) != NULL;
 }
 
