@@ -42,6 +42,7 @@ struct finding {
     struct view *views; /* by ordinal */
     size_t view_count;
     int read_error;    /* of the chat, during a scan */
+    bool is_long_scan; /* it counts in long_scan_count */
     bool is_narrowing; /* the scan was stopped, to be repeated for the readable channels */
 
     /* The round. */
@@ -55,6 +56,11 @@ struct finding {
     size_t read_bytes;
     size_t hit_bytes;
 };
+
+static uint64_t now(void)
+{
+    return clock_monotonic_ns(clock_system());
+}
 
 /* True if the index that coverage_await() spoke of is still the current one. */
 static bool is_current(struct search *search, uint64_t generation)
@@ -193,30 +199,42 @@ static int add_candidate(struct scan *scan, const struct document *document)
 }
 
 /* Between two steps of the search. Errors: ERR_TIMEOUT. */
-static int yield_or_time_out(struct finding *finding, bool may_yield)
+static int yield_if_due(struct finding *finding, uint64_t now_ns)
 {
-    const uint64_t now_ns = clock_monotonic_ns(clock_system());
-    if (now_ns >= finding->request->deadline_ns) {
-        return ERR_TIMEOUT;
-    }
-    return may_yield ? scheduler_yield(&finding->search->scheduler, &finding->entry, now_ns) : 0;
+    return now_ns >= finding->request->deadline_ns
+               ? ERR_TIMEOUT
+               : scheduler_yield(&finding->search->scheduler, &finding->entry, now_ns);
 }
 
-/* A full disk, an erasure and a shutdown all wait for the scans of the index that they close. */
+static bool may_keep_scanner(struct finding *finding)
+{
+    struct search *search = finding->search;
+    pthread_mutex_lock(&search->channels.lock);
+    if (!finding->is_long_scan && search->long_scan_count < LONG_SCANS_MAX) {
+        finding->is_long_scan = true;
+        search->long_scan_count++;
+    }
+    pthread_mutex_unlock(&search->channels.lock);
+    return finding->is_long_scan;
+}
+
+/* A full disk, an erasure and a shutdown all wait for the scans of the index that they close.
+ * Errors: ERR_BUSY (the scan must start over in the next slice), ERR_TIMEOUT, ERR_CLOSED. */
 static int enter_zone(struct scan *scan)
 {
     struct finding *finding = CONTAINER_OF(scan, struct finding, scan);
-    if (!is_current(finding->search, finding->generation)) {
-        return ERR_CLOSED;
+    const uint64_t now_ns = now();
+    if (now_ns >= finding->entry.slice_end_ns && !may_keep_scanner(finding)) {
+        return ERR_BUSY;
+    }
+    if (yield_if_due(finding, now_ns) != 0) {
+        return ERR_TIMEOUT;
     }
     if (finding->count >= finding->wanted && finding->sorted_count < finding->wanted &&
         finding->count > finding->sorted_count) {
         select_candidates(finding);
     }
-    atomic_uint *paused_count = &finding->search->paused_scan_count;
-    int rc = yield_or_time_out(finding, atomic_fetch_add(paused_count, 1) < PAUSED_SCANS_MAX);
-    atomic_fetch_sub(paused_count, 1);
-    return rc;
+    return is_current(finding->search, finding->generation) ? 0 : ERR_CLOSED;
 }
 
 static int scan_round(struct finding *finding, struct scanner *scanner)
@@ -260,8 +278,9 @@ static int take_scanner(struct search *search, uint64_t generation, struct scann
     return is_open ? 0 : ERR_CLOSED;
 }
 
-static void return_scanner(struct search *search, struct scanner *scanner, bool is_damaged)
+static void return_scanner(struct finding *finding, struct scanner *scanner, bool is_damaged)
 {
+    struct search *search = finding->search;
     pthread_mutex_lock(&search->channels.lock);
     if (scanner != NULL && search->idle_count < SCHEDULER_SLOTS) {
         search->idle_scanners[search->idle_count++] = scanner;
@@ -269,6 +288,8 @@ static void return_scanner(struct search *search, struct scanner *scanner, bool 
         scanner_close(scanner);
     }
     search->scanning_count--;
+    search->long_scan_count -= finding->is_long_scan;
+    finding->is_long_scan = false;
     if (is_damaged) {
         search->is_damaged = true;
         search_wake(search);
@@ -277,7 +298,7 @@ static void return_scanner(struct search *search, struct scanner *scanner, bool 
     pthread_mutex_unlock(&search->channels.lock);
 }
 
-/* Finds the round's candidates. Errors: also ERR_CLOSED (the index is being replaced). */
+/* Finds the round's candidates. Errors: also those of enter_zone(). */
 static int scan_index(struct finding *finding)
 {
     struct search *search = finding->search;
@@ -292,7 +313,7 @@ static int scan_index(struct finding *finding)
     const bool is_unreadable = rc == ERR_CORRUPT || (rc == ERR_IO && scanner != NULL);
     const bool is_damaged =
         (is_unreadable && finding->read_error == 0) || database_check(search->dir) != 0;
-    return_scanner(search, scanner, is_damaged);
+    return_scanner(finding, scanner, is_damaged);
     return is_damaged ? ERR_CLOSED : rc;
 }
 
@@ -353,7 +374,7 @@ static int check_round(struct finding *finding)
             result->is_partial = result->count < finding->request->limit;
             break;
         }
-        if (yield_or_time_out(finding, true) != 0) {
+        if (yield_if_due(finding, now()) != 0) {
             return ERR_TIMEOUT;
         }
         struct content content;
@@ -379,6 +400,9 @@ static int run_rounds(struct finding *finding)
         size_t reads_left = SEARCH_READS_MAX - finding->reads;
         finding->wanted = wanted <= reads_left ? wanted : reads_left + 1;
         int rc = scan_index(finding);
+        while (rc == ERR_BUSY && finding->read_error == 0) {
+            rc = yield_if_due(finding, now()) == 0 ? scan_index(finding) : ERR_TIMEOUT;
+        }
         if (rc != 0) {
             return rc;
         }
@@ -484,7 +508,7 @@ int search_find(struct search *search, const struct search_request *request,
         search_result_finish(out);
         /* Without an index, a caller with nothing to read is still covered. */
         bool is_missing = is_current(search, generation);
-        if (is_missing || clock_monotonic_ns(clock_system()) >= request->wait_until_ns) {
+        if (is_missing || now() >= request->wait_until_ns) {
             out->is_partial = !is_missing || !is_covered;
             return 0;
         }

@@ -1,8 +1,11 @@
 /* Whoever frees a slot grants it, so only the search that runs next wakes up. */
 #include "search/scheduler.h"
 
+#include "base/clock.h"
 #include "base/errors.h"
 #include "base/thread.h"
+
+#define SLICE_NS (20 * NS_PER_MS)
 
 static struct scheduler_entry *entry_of(struct list *link)
 {
@@ -33,8 +36,18 @@ static void activate_if_allowed(struct scheduler *scheduler, struct scheduler_en
 {
     if (may_activate(scheduler, entry->client)) {
         scheduler->active_count++;
+        entry->activation = scheduler->activation_count++;
         make_ready(scheduler, entry);
     }
+}
+
+static size_t count_older(struct scheduler *scheduler, const struct scheduler_entry *entry)
+{
+    size_t count = 0;
+    LIST_FOR_EACH (link, &scheduler->active) {
+        count += entry_of(link)->activation < entry->activation;
+    }
+    return count;
 }
 
 static void grant_slots(struct scheduler *scheduler)
@@ -60,13 +73,13 @@ static int await_slot(struct scheduler *scheduler, struct scheduler_entry *entry
             return ERR_TIMEOUT;
         }
     }
-    entry->slice_end_ns = clock_monotonic_ns(clock_system()) + SCHEDULER_SLICE_NS;
+    entry->slice_end_ns = clock_monotonic_ns(clock_system()) + scheduler->slice_ns;
     return 0;
 }
 
 void scheduler_init(struct scheduler *scheduler)
 {
-    *scheduler = (struct scheduler){0};
+    *scheduler = (struct scheduler){.slice_ns = SLICE_NS};
     pthread_mutex_init(&scheduler->lock, NULL);
     list_init(&scheduler->deferred);
     list_init(&scheduler->active);
@@ -95,8 +108,10 @@ int scheduler_yield(struct scheduler *scheduler, struct scheduler_entry *entry, 
         return 0;
     }
     pthread_mutex_lock(&scheduler->lock);
-    scheduler->running_count--;
-    make_ready(scheduler, entry);
+    if (count_older(scheduler, entry) >= SCHEDULER_OLDEST_KEPT) {
+        scheduler->running_count--;
+        make_ready(scheduler, entry);
+    }
     int rc = await_slot(scheduler, entry);
     pthread_mutex_unlock(&scheduler->lock);
     return rc;

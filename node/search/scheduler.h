@@ -3,15 +3,16 @@
 #ifndef RAFTOGRAM_SEARCH_SCHEDULER_H
 #define RAFTOGRAM_SEARCH_SCHEDULER_H
 
-#include "base/clock.h"
 #include "base/list.h"
 
 #include <pthread.h>
+#include <stdint.h>
 
 #define SCHEDULER_SLOTS 8
+/* The oldest active searches keep their slots. If all took turns, none might meet its deadline. */
+#define SCHEDULER_OLDEST_KEPT 4
 /* While so many searches are active, only a client with no active search gets one. */
 #define SCHEDULER_SHARED_MAX 3
-#define SCHEDULER_SLICE_NS (20 * NS_PER_MS)
 
 struct scheduler {
     pthread_mutex_t lock;
@@ -19,15 +20,18 @@ struct scheduler {
     struct list active;   /* running or ready; the ready ones in the order in which they run */
     size_t active_count;
     size_t running_count;
+    uint64_t activation_count;
+    uint64_t slice_ns;
 };
 
 struct scheduler_entry {
     const void *client; /* may be NULL */
     uint64_t deadline_ns;
-    /* The scheduler's own. */
+    /* Set by the scheduler. */
     enum { SCHEDULER_DEFERRED, SCHEDULER_READY, SCHEDULER_RUNNING } state;
     struct list link;
     pthread_cond_t granted;
+    uint64_t activation; /* lower is older */
     uint64_t slice_end_ns;
 };
 
@@ -36,8 +40,8 @@ void scheduler_finish(struct scheduler *scheduler);
 
 /* Waits for a slot. Call scheduler_leave() in every case. Errors: ERR_TIMEOUT. */
 int scheduler_enter(struct scheduler *scheduler, struct scheduler_entry *entry);
-/* Once the slice has ended, lets the ready searches go first. Errors: ERR_TIMEOUT (the entry has no
- * slot, and must leave). */
+/* Once the slice has ended, lets the ready searches go first, unless this one is among the oldest.
+ * Errors: ERR_TIMEOUT (the entry must leave). */
 int scheduler_yield(struct scheduler *scheduler, struct scheduler_entry *entry, uint64_t now_ns);
 void scheduler_leave(struct scheduler *scheduler, struct scheduler_entry *entry);
 

@@ -10,8 +10,8 @@
 #include <limits.h>
 
 /* A search that yields during a scan keeps its scanner, with two file descriptors and a page cache.
- * Beyond this number it yields only after the scan. */
-#define PAUSED_SCANS_MAX 16
+ * Beyond this number it returns the scanner, and starts the scan over. */
+#define LONG_SCANS_MAX 16
 
 /* The indexing thread's own. */
 struct indexer {
@@ -47,8 +47,8 @@ struct search {
     struct scanner *idle_scanners[SCHEDULER_SLOTS];
     size_t idle_count;
     size_t scanning_count;
+    size_t long_scan_count; /* of those: the scans that have outlasted a slice */
 
-    atomic_uint paused_scan_count;
     atomic_bool is_paused;
     atomic_uint_fast64_t index_bytes;
     atomic_uint_fast64_t indexed_count;

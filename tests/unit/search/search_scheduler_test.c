@@ -9,7 +9,9 @@ struct contest {
     atomic_uint stalled_count;
     atomic_bool may_resume;
     atomic_bool has_newcomer_run;
-    size_t active_count; /* when the newcomer ran */
+    /* When the newcomer ran. */
+    size_t active_count;
+    size_t scanning_count;
 };
 
 struct searcher {
@@ -18,12 +20,15 @@ struct searcher {
     struct search_result result;
     int rc;
     pthread_t thread;
-    unsigned lookup_count;
 };
 
-static uint64_t now(void)
+static void end_all_slices(struct scheduler *scheduler)
 {
-    return clock_monotonic_ns(clock_system());
+    pthread_mutex_lock(&scheduler->lock);
+    LIST_FOR_EACH (link, &scheduler->active) {
+        LIST_ENTRY(link, struct scheduler_entry, link)->slice_end_ns = 0;
+    }
+    pthread_mutex_unlock(&scheduler->lock);
 }
 
 static size_t count_active(struct contest *contest)
@@ -35,17 +40,14 @@ static size_t count_active(struct contest *contest)
     return count;
 }
 
-/* One search resumes. The others keep their slots until the newcomer has run. */
+/* The youngest search resumes. The others keep their slots until the newcomer has run. */
 static int find_slowly(void *context, struct bytes id, struct channel_info *out)
 {
     struct searcher *searcher = context;
     struct contest *contest = searcher->contest;
-    if (searcher->lookup_count++ == 0 && contest->stalled_count++ == 0) {
-        const uint64_t slice_end_ns = now() + SCHEDULER_SLICE_NS;
-        AWAIT(contest->may_resume && now() >= slice_end_ns);
-    } else {
-        AWAIT(contest->has_newcomer_run);
-    }
+    bool is_youngest = false;
+    CHANGE(is_youngest = ++contest->stalled_count == SCHEDULER_SLOTS);
+    AWAIT(is_youngest ? contest->may_resume : contest->has_newcomer_run);
     return find_readable(&contest->searching, id, out);
 }
 
@@ -54,6 +56,7 @@ static int find_as_newcomer(void *context, struct bytes id, struct channel_info 
     struct contest *contest = ((struct searcher *)context)->contest;
     if (!contest->has_newcomer_run) {
         contest->active_count = count_active(contest);
+        contest->scanning_count = contest->searching.search->scanning_count;
         CHANGE(contest->has_newcomer_run = true);
     }
     return find_readable(&contest->searching, id, out);
@@ -76,8 +79,9 @@ static void start_searcher(struct contest *contest, struct searcher *searcher, b
     assert_int_equal(pthread_create(&searcher->thread, NULL, run_searcher, searcher), 0);
 }
 
-/* Each channel gets a shard of its own, so a scan can yield between two of them. */
-static void check_newcomer_overtakes(size_t channel_count)
+/* Each channel gets a shard of its own, so a scan can yield between two of them. Returns how many
+ * scanners were taken when the newcomer ran. */
+static size_t let_newcomer_overtake(size_t channel_count, size_t long_scan_count)
 {
     static const char *const ids[] = {"a", "b"};
     struct contest contest = {0};
@@ -88,14 +92,17 @@ static void check_newcomer_overtakes(size_t channel_count)
         apply(&s->chat, send_command(ids[i], "", "tea"));
         assert_int_equal(count_hits(s, "tea"), i + 1);
     }
+    s->search->scheduler.slice_ns = 3600 * NS_PER_S;
+    s->search->long_scan_count = long_scan_count;
     struct searcher searchers[SCHEDULER_SLOTS + 1];
     for (size_t i = 0; i < SCHEDULER_SLOTS; i++) {
         start_searcher(&contest, &searchers[i], true);
+        AWAIT(contest.stalled_count == i + 1);
     }
-    AWAIT(contest.stalled_count == SCHEDULER_SLOTS);
     start_searcher(&contest, &searchers[SCHEDULER_SLOTS], false);
     AWAIT(count_active(&contest) == SCHEDULER_SLOTS + 1);
     assert_false(contest.has_newcomer_run);
+    end_all_slices(&s->search->scheduler);
     CHANGE(contest.may_resume = true);
     for (size_t i = 0; i <= SCHEDULER_SLOTS; i++) {
         pthread_join(searchers[i].thread, NULL);
@@ -104,23 +111,30 @@ static void check_newcomer_overtakes(size_t channel_count)
         search_result_finish(&searchers[i].result);
     }
     assert_int_equal(contest.active_count, SCHEDULER_SLOTS + 1);
+    assert_int_equal(s->search->long_scan_count, long_scan_count);
     searching_close(s);
+    return contest.scanning_count;
 }
 
 static void test_a_slow_search_yields_while_it_checks_messages(void **state)
 {
-    check_newcomer_overtakes(1);
+    assert_int_equal(let_newcomer_overtake(1, 0), SCHEDULER_SLOTS);
 }
 
 static void test_a_slow_search_yields_while_it_scans(void **state)
 {
-    check_newcomer_overtakes(2);
+    assert_int_equal(let_newcomer_overtake(2, 0), SCHEDULER_SLOTS + 1);
+}
+
+static void test_a_scan_beyond_the_limit_yields_its_scanner_too(void **state)
+{
+    assert_int_equal(let_newcomer_overtake(2, LONG_SCANS_MAX), SCHEDULER_SLOTS);
 }
 
 /* With a deadline of 0, an entry that would have to wait times out, and stays until it leaves. */
 static void test_slots_go_round_and_a_backlog_gives_no_advantage(void **state)
 {
-    enum { BACKLOG = SCHEDULER_SLOTS, EARLY, LATE, COUNT };
+    enum { YOUNG = SCHEDULER_OLDEST_KEPT + 1, BACKLOG = SCHEDULER_SLOTS, EARLY, LATE, COUNT };
     struct scheduler scheduler;
     struct scheduler_entry entries[COUNT];
     scheduler_init(&scheduler);
@@ -130,11 +144,12 @@ static void test_slots_go_round_and_a_backlog_gives_no_advantage(void **state)
     }
     scheduler_leave(&scheduler, &entries[0]);
     assert_int_equal(entries[EARLY].state, SCHEDULER_RUNNING);
-    assert_int_equal(scheduler_yield(&scheduler, &entries[1], entries[1].slice_end_ns - 1), 0);
-    const size_t order[] = {LATE, BACKLOG, 1, 2};
+    assert_int_equal(scheduler_yield(&scheduler, &entries[YOUNG], 0), 0);
+    assert_int_equal(scheduler_yield(&scheduler, &entries[YOUNG - 1], UINT64_MAX), 0);
+    const size_t order[] = {LATE, BACKLOG, YOUNG};
     for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); i++) {
         assert_int_equal(entries[order[i]].state, SCHEDULER_READY);
-        assert_int_equal(scheduler_yield(&scheduler, &entries[i + 1], UINT64_MAX), ERR_TIMEOUT);
+        assert_int_equal(scheduler_yield(&scheduler, &entries[YOUNG + i], UINT64_MAX), ERR_TIMEOUT);
         assert_int_equal(entries[order[i]].state, SCHEDULER_RUNNING);
     }
     for (size_t i = COUNT - 1; i > 0; i--) {
@@ -150,6 +165,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_slow_search_yields_while_it_checks_messages),
         cmocka_unit_test(test_a_slow_search_yields_while_it_scans),
+        cmocka_unit_test(test_a_scan_beyond_the_limit_yields_its_scanner_too),
         cmocka_unit_test(test_slots_go_round_and_a_backlog_gives_no_advantage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
