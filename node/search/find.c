@@ -209,6 +209,9 @@ static int yield_if_due(struct finding *finding, uint64_t now_ns)
 static bool may_keep_scanner(struct finding *finding)
 {
     struct search *search = finding->search;
+    if (scheduler_is_among_oldest(&search->scheduler, &finding->entry)) {
+        return true; /* it does not pause */
+    }
     pthread_mutex_lock(&search->channels.lock);
     if (!finding->is_long_scan && search->long_scan_count < LONG_SCANS_MAX) {
         finding->is_long_scan = true;

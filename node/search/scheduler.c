@@ -102,6 +102,14 @@ int scheduler_enter(struct scheduler *scheduler, struct scheduler_entry *entry)
     return rc;
 }
 
+bool scheduler_is_among_oldest(struct scheduler *scheduler, const struct scheduler_entry *entry)
+{
+    pthread_mutex_lock(&scheduler->lock);
+    const size_t older_count = count_older(scheduler, entry);
+    pthread_mutex_unlock(&scheduler->lock);
+    return older_count < SCHEDULER_OLDEST_KEPT;
+}
+
 int scheduler_yield(struct scheduler *scheduler, struct scheduler_entry *entry, uint64_t now_ns)
 {
     if (now_ns < entry->slice_end_ns) {

@@ -47,7 +47,7 @@ struct search {
     struct scanner *idle_scanners[SCHEDULER_SLOTS];
     size_t idle_count;
     size_t scanning_count;
-    size_t long_scan_count; /* of those: the scans that have outlasted a slice */
+    size_t long_scan_count; /* of those: the scans that may pause */
 
     atomic_bool is_paused;
     atomic_uint_fast64_t index_bytes;

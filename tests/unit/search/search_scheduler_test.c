@@ -131,6 +131,18 @@ static void test_a_scan_beyond_the_limit_yields_its_scanner_too(void **state)
     assert_int_equal(let_newcomer_overtake(2, LONG_SCANS_MAX), SCHEDULER_SLOTS);
 }
 
+static void test_the_oldest_scan_never_starts_over(void **state)
+{
+    struct searching s;
+    searching_open(&s, 0);
+    apply(&s.chat, create_command("a", ""));
+    apply(&s.chat, send_command("a", "", "tea"));
+    s.search->scheduler.slice_ns = 0;
+    s.search->long_scan_count = LONG_SCANS_MAX;
+    assert_int_equal(count_hits(&s, "tea"), 1);
+    searching_close(&s);
+}
+
 /* With a deadline of 0, an entry that would have to wait times out, and stays until it leaves. */
 static void test_slots_go_round_and_a_backlog_gives_no_advantage(void **state)
 {
@@ -166,6 +178,7 @@ int main(void)
         cmocka_unit_test(test_a_slow_search_yields_while_it_checks_messages),
         cmocka_unit_test(test_a_slow_search_yields_while_it_scans),
         cmocka_unit_test(test_a_scan_beyond_the_limit_yields_its_scanner_too),
+        cmocka_unit_test(test_the_oldest_scan_never_starts_over),
         cmocka_unit_test(test_slots_go_round_and_a_backlog_gives_no_advantage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
