@@ -146,7 +146,8 @@ static void test_the_oldest_scan_never_starts_over(void **state)
 /* With a deadline of 0, an entry that would have to wait times out, and stays until it leaves. */
 static void test_slots_go_round_and_a_backlog_gives_no_advantage(void **state)
 {
-    enum { YOUNG = SCHEDULER_OLDEST_KEPT + 1, BACKLOG = SCHEDULER_SLOTS, EARLY, LATE, COUNT };
+    enum { YOUNG = SCHEDULER_OLDEST_KEPT + 1 };
+    enum { BACKLOG = SCHEDULER_SLOTS, EARLY, LATE, COUNT };
     struct scheduler scheduler;
     struct scheduler_entry entries[COUNT];
     scheduler_init(&scheduler);
