@@ -124,6 +124,7 @@ struct client_call *client_call_create(struct client_session *session,
         (struct dispatch_caller){session->caller.principal, call->address, session->is_private};
     call->dispatch.deadline_ns = UINT64_MAX;
     call->dispatch.may_forward = true;
+    call->dispatch.is_abandoned = &session->is_closed;
     call->dispatch.done = on_done;
     call->dispatch.ready = on_ready;
     client_session_ref(session);

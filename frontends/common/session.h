@@ -57,7 +57,8 @@ struct client_session {
     char address[CLIENT_ADDRESS_BYTES_MAX];
     bool shows_online; /* client_show_online() */
     struct presence_user *online;
-    bool is_private; /* nobody can listen: credentials are accepted */
+    bool is_private;       /* nobody can listen: credentials are accepted */
+    atomic_bool is_closed; /* set by a protocol that can search, to end its searches */
 };
 
 /* The first reference is the connection's. `session` is zeroed. */

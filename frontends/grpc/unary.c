@@ -72,6 +72,7 @@ static void run(struct call *call, ProtobufCMessage *request)
     dispatch_call_set_trace(&unary->dispatch, h2_call_metadata(call->stream, "traceparent"));
     unary->dispatch.memory = net_memory(h2_server_net(call->frontend->server));
     unary->dispatch.is_json = call->is_json;
+    unary->dispatch.is_abandoned = &call->is_over;
     unary->dispatch.done = done;
     unary->dispatch.ready = ready;
     unary->complete.run = complete;

@@ -357,6 +357,7 @@ static void on_done(struct http1 *http)
 static void on_closed(struct http1 *http)
 {
     struct session *session = CONTAINER_OF(http, struct session, http);
+    session->client.is_closed = true;
     client_cancel_login(&session->client);
     client_session_unref(&session->client);
 }

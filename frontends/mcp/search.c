@@ -39,5 +39,6 @@ void mcp_search_messages(struct mcp_call *call)
     if (before_ms != INT64_MAX) {
         mcp_put_number(call, call->arguments, "beforeUnixMs", (uint64_t)before_ms);
     }
+    http1_detect_close(call->http);
     mcp_forward(call, DISPATCH_SEARCH_MESSAGES, on_hits);
 }

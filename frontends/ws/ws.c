@@ -276,6 +276,7 @@ static void on_closed(void *state)
 {
     struct ws *ws = state;
     ws->net = NULL;
+    ws->session.is_closed = true;
     ws_engine_finish(&ws->engine);
     drop_message(ws);
     ws_close_subscriptions(ws);

@@ -16,6 +16,8 @@ const char *dispatch_code_name(int code)
     switch (code) {
     case DISPATCH_OK:
         return "OK";
+    case DISPATCH_CANCELLED:
+        return "CANCELLED";
     case DISPATCH_INVALID_ARGUMENT:
         return "INVALID_ARGUMENT";
     case DISPATCH_DEADLINE_EXCEEDED:

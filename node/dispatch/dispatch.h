@@ -16,6 +16,7 @@
 #include "base/metric.h"
 
 #include <protobuf-c/protobuf-c.h>
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -238,6 +239,7 @@ bool dispatch_has_service(const char *path);
 /* Numbers of gRPC status codes. */
 enum dispatch_code {
     DISPATCH_OK = 0,
+    DISPATCH_CANCELLED = 1, /* only counted: the client has gone */
     DISPATCH_INVALID_ARGUMENT = 3,
     DISPATCH_DEADLINE_EXCEEDED = 4,
     DISPATCH_NOT_FOUND = 5,
@@ -355,6 +357,9 @@ struct dispatch_call {
     struct dispatch_download *download; /* of which it reads a piece (files.h) */
     const void *connection;             /* identifies the client's connection; NULL: none */
     char trace[DISPATCH_TRACE_BYTES + 1]; /* dispatch_call_set_trace(); "": none */
+    /* Becomes true when the response can no longer be delivered. A long read may then end early, a
+     * write never does. Valid until done(); may be NULL. */
+    const atomic_bool *is_abandoned;
     /* If the caller has no share of this left for a read's response, the read fails before done()
      * encodes it. NULL: the response is not for a client. */
     struct budget *memory;

@@ -68,7 +68,13 @@ struct http1 {
     bool is_written;    /* the whole response is queued */
     bool is_last;       /* the connection ends with it */
     bool is_input_lost; /* so it does if input behind a stream was dropped */
+    /* For http1_detect_close(). */
+    bool detects_close;
+    uint8_t ahead_bytes; /* of the status line, already sent */
+    struct net_timer ahead_timer;
 };
+
+#define HTTP1_STATUS_PREFIX "HTTP/1.1 "
 
 struct http1_response {
     int status;
@@ -89,6 +95,11 @@ void http1_drop_body(struct http1 *http);
 struct buf http1_take_body(struct http1 *http, size_t *charged_bytes);
 /* Leaves the request to `responder`, which has until `due_ns`. May be repeated with a new time. */
 void http1_defer(struct http1 *http, struct http1_responder *responder, uint64_t due_ns);
+/* For a deferred request that is costly and has no effects. A client that has closed the connection
+ * looks like one that has only closed its side, until it is sent something. So if the input ends
+ * with this request, the first bytes of the status line are sent ahead, one at a time. A closed
+ * socket resets the connection, the next write fails, and `gone` follows. */
+void http1_detect_close(struct http1 *http);
 /* As http1_defer() without a deadline, and passes a streamed body to the responder. `body_end` may
  * run inside this call, without an error. The responder may respond before the body has ended. */
 void http1_read_body(struct http1 *http, struct http1_responder *responder);

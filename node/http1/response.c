@@ -71,7 +71,8 @@ void http1_append_date(struct buf *out)
 static void append_head(const struct http1 *http, const struct http1_response *response,
                         struct buf *out)
 {
-    buf_printf(out, "HTTP/1.1 %d %s\r\n", response->status, reason_of(response->status));
+    buf_printf(out, "%s%d %s\r\n", &HTTP1_STATUS_PREFIX[http->ahead_bytes], response->status,
+               reason_of(response->status));
     http1_append_date(out);
     if (response->status != 304 && response->status != 204) {
         buf_printf(out, "content-type: %s\r\n", response->content_type);
@@ -111,6 +112,11 @@ void http1_respond(struct http1 *http, const struct http1_response *response)
                     http_filter_is_last(&http->filter) || (is_unsized && !http->is_chunked);
     struct buf head = {0};
     append_head(http, response, &head);
+    if (http->detects_close) {
+        http->detects_close = false;
+        http->ahead_bytes = 0;
+        net_timer_set(&http->ahead_timer, NET_NEVER);
+    }
     if (buf_failed(&head)) {
         net_close(http->net);
     }

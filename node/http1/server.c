@@ -8,6 +8,7 @@
 #define STALL_MS 60000             /* of a response without progress */
 #define UNREAD_BODY_MS 300000      /* how long the rest of a refused streamed body is discarded */
 #define CONTINUE "HTTP/1.1 100 Continue\r\n\r\n"
+#define AHEAD_NS (20 * NS_PER_MS) /* doubles with each byte, so the prefix lasts for 10 s */
 #define READ_BYTES 16384
 /* These always fit, so that probes are served. */
 #define UNCHARGED_HEAD_BYTES 1024u
@@ -253,6 +254,27 @@ static void on_writable(void *state)
     }
 }
 
+static void schedule_ahead(struct http1 *http)
+{
+    if (HTTP1_STATUS_PREFIX[http->ahead_bytes] != '\0') {
+        net_timer_set(&http->ahead_timer,
+                      net_now_ns(net_loop_of(http->net)) + (AHEAD_NS << http->ahead_bytes));
+    }
+}
+
+static void send_ahead(struct net_timer *timer)
+{
+    struct http1 *http = CONTAINER_OF(timer, struct http1, ahead_timer);
+    net_write(http->net, (struct bytes){&HTTP1_STATUS_PREFIX[http->ahead_bytes++], 1});
+    schedule_ahead(http);
+}
+
+void http1_detect_close(struct http1 *http)
+{
+    http->detects_close = true;
+    net_resume(http->net); /* repeats `ended` if the input has already ended */
+}
+
 /* A client that has closed its side still gets its responses, but no stream. */
 static void on_ended(void *state, bool has_input)
 {
@@ -261,6 +283,8 @@ static void on_ended(void *state, bool has_input)
         net_close(http->net);
     } else if (http->is_reading && !has_input) {
         end_body(http, "the request ended before the end of its body");
+    } else if (http->detects_close && !has_input) {
+        schedule_ahead(http);
     } else if (!http->is_busy && !has_input) {
         net_finish(http->net);
     }
@@ -278,6 +302,7 @@ static void on_closed(void *state)
 {
     struct http1 *http = state;
     struct http1_responder *responder = http->responder;
+    net_timer_set(&http->ahead_timer, NET_NEVER);
     http->net = NULL;
     http->responder = NULL;
     if (responder != NULL && responder->gone != NULL) {
@@ -310,6 +335,7 @@ void http1_open(struct http1 *http, const struct http1_server *server, struct ne
 {
     http->server = server;
     http->net = net;
+    net_timer_init(&http->ahead_timer, net_loop_of(net), send_ahead);
     http_filter_init(&http->filter);
     http->filter.head_bytes_max = server->head_bytes_max;
     net_attach(net, &protocol, http);

@@ -2,7 +2,7 @@
 #include "search/coverage.h"
 
 #include "base/array.h"
-#include "base/thread.h"
+#include "search/patience.h"
 
 /* Up to this lag, a search's channels are indexed ahead of others. More would spoil the order of
  * time in the index. */
@@ -108,7 +108,7 @@ int coverage_await(struct search *search, const struct search_request *request, 
     }
     while (rc == 0 && *generation == search->generation &&
            (search->is_damaged || !are_reached(&goals)) &&
-           thread_wait_until(&search->changed, lock, request->wait_until_ns)) {
+           patience_wait(&search->changed, lock, request->wait_until_ns, request->is_abandoned)) {
     }
     *is_covered = are_reached(&goals);
     pthread_mutex_unlock(lock);

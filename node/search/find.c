@@ -6,6 +6,7 @@
 #include "base/errors.h"
 #include "search/coverage.h"
 #include "search/database.h"
+#include "search/patience.h"
 #include "search/query.h"
 #include "search/words.h"
 
@@ -201,7 +202,8 @@ static int add_candidate(struct scan *scan, const struct document *document)
 /* Between two steps of the search. Errors: ERR_TIMEOUT. */
 static int yield_if_due(struct finding *finding, uint64_t now_ns)
 {
-    return now_ns >= finding->request->deadline_ns
+    const struct search_request *request = finding->request;
+    return now_ns >= request->deadline_ns || patience_is_abandoned(request->is_abandoned)
                ? ERR_TIMEOUT
                : scheduler_yield(&finding->search->scheduler, &finding->entry, now_ns);
 }
@@ -479,7 +481,9 @@ static int find_once(struct search *search, const struct search_request *request
     struct finding finding = {
         .scan = {.found = add_candidate, .enters_zone = enter_zone},
         .search = search,
-        .entry = {.client = request->client, .deadline_ns = request->deadline_ns},
+        .entry = {.client = request->client,
+                  .deadline_ns = request->deadline_ns,
+                  .is_abandoned = request->is_abandoned},
         .generation = generation,
         .request = request,
         .result = out,
@@ -503,6 +507,9 @@ int search_find(struct search *search, const struct search_request *request,
         bool is_covered = false;
         uint64_t generation = 0;
         int rc = coverage_await(search, request, &is_covered, &generation);
+        if (patience_is_abandoned(request->is_abandoned)) {
+            return ERR_TIMEOUT;
+        }
         rc = rc == 0 ? find_once(search, request, generation, out) : rc;
         if (rc != ERR_CLOSED) {
             out->is_partial |= !is_covered;

@@ -3,7 +3,7 @@
 
 #include "base/clock.h"
 #include "base/errors.h"
-#include "base/thread.h"
+#include "search/patience.h"
 
 #define SLICE_NS (20 * NS_PER_MS)
 
@@ -69,7 +69,8 @@ static int await_slot(struct scheduler *scheduler, struct scheduler_entry *entry
 {
     grant_slots(scheduler);
     while (entry->state != SCHEDULER_RUNNING) {
-        if (!thread_wait_until(&entry->granted, &scheduler->lock, entry->deadline_ns)) {
+        if (!patience_wait(&entry->granted, &scheduler->lock, entry->deadline_ns,
+                           entry->is_abandoned)) {
             return ERR_TIMEOUT;
         }
     }

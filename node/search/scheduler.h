@@ -6,6 +6,7 @@
 #include "base/list.h"
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdint.h>
 
 #define SCHEDULER_SLOTS 8
@@ -27,6 +28,7 @@ struct scheduler {
 struct scheduler_entry {
     const void *client; /* may be NULL */
     uint64_t deadline_ns;
+    const atomic_bool *is_abandoned; /* once true, the deadline counts as passed; may be NULL */
     /* Set by the scheduler. */
     enum { SCHEDULER_DEFERRED, SCHEDULER_READY, SCHEDULER_RUNNING } state;
     struct list link;

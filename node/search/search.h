@@ -9,6 +9,8 @@
 #include "base/metric.h"
 #include "chat/messages/content.h"
 
+#include <stdatomic.h>
+
 #define SEARCH_QUERY_BYTES_MAX 1024
 #define SEARCH_FORMS_BYTES_MAX 4096 /* of a result's `forms`, plus one word */
 /* The budget of one search: messages, and their bytes, that are read from the chat. */
@@ -70,6 +72,7 @@ struct search_request {
     size_t limit;
     uint64_t wait_until_ns; /* for the index to cover what the chat has applied; monotonic */
     uint64_t deadline_ns;
+    const atomic_bool *is_abandoned; /* once true, the deadline counts as passed; may be NULL */
     const void *client; /* searches with the same one share one turn under load; may be NULL */
     /* Finds a channel as the caller sees it. Errors: ERR_NOT_FOUND (it may not read it), those of
      * the store. */

@@ -75,6 +75,15 @@ void net_set_deadline(struct net_connection *connection, uint64_t due_ns)
 {
 }
 
+void net_timer_init(struct net_timer *timer, struct net_loop *loop,
+                    void (*run)(struct net_timer *timer))
+{
+}
+
+void net_timer_set(struct net_timer *timer, uint64_t due_ns)
+{
+}
+
 void net_close(struct net_connection *connection)
 {
     connection->is_over = true;

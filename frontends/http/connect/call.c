@@ -145,6 +145,9 @@ bool connect_call(const struct request *request, const struct connect_request *c
     base->dispatch.deadline_ns = session_now_ns(session) + timeout_ms * NS_PER_MS;
     dispatch_call_set_trace(&base->dispatch, request->head->traceparent);
     http1_defer(&session->http, &work->responder, base->dispatch.deadline_ns + LATE_NS);
+    if (call->method->id == DISPATCH_SEARCH_MESSAGES) {
+        http1_detect_close(&session->http);
+    }
     if (is_large) {
         struct client_body body = {.owner = dispatch_owner_of(&base->dispatch.caller),
                                    .is_large = true};

@@ -256,6 +256,7 @@ static int find(const struct search_job *job, struct bytes stored_id, struct sea
         /* A short deadline leaves time for a partial response. */
         .wait_until_ns = now_ns + (call_ns / 2 < SEARCH_WAIT_NS ? call_ns / 2 : SEARCH_WAIT_NS),
         .deadline_ns = now_ns + (call_ns < SEARCH_NS_MAX ? call_ns : SEARCH_NS_MAX),
+        .is_abandoned = work->call->is_abandoned,
         .client = job->client,
         .find_channel = find_channel,
         .context = &searcher,
@@ -283,6 +284,9 @@ static void serve(const struct search_job *job)
     int rc = find(job, bytes_of_text(channel.id), &result);
     if (rc == 0) {
         respond(work, &result);
+    } else if (rc == ERR_TIMEOUT && work->call->is_abandoned != NULL && *work->call->is_abandoned) {
+        dispatch_status_set(&work->call->status, DISPATCH_CANCELLED, NULL, "the client has gone");
+        dispatch_finish_work(work, NULL);
     } else if (rc == ERR_TIMEOUT) {
         dispatch_status_set(&work->call->status, DISPATCH_DEADLINE_EXCEEDED, NULL,
                             "the search took too long: add a word, a channel or a time range");

@@ -1,4 +1,4 @@
-/* Slow searches yield to others. */
+/* Slow searches yield to others, and abandoned ones end. */
 #include "search_fixture.h"
 
 #include "search/search_internal.h"
@@ -20,6 +20,8 @@ struct searcher {
     struct search_result result;
     int rc;
     pthread_t thread;
+    atomic_bool is_abandoned;
+    atomic_bool has_ended;
 };
 
 static void end_all_slices(struct scheduler *scheduler)
@@ -67,6 +69,7 @@ static void *run_searcher(void *context)
     struct searcher *searcher = context;
     searcher->rc =
         search_find(searcher->contest->searching.search, &searcher->request, &searcher->result);
+    CHANGE(searcher->has_ended = true);
     return NULL;
 }
 
@@ -75,6 +78,8 @@ static void start_searcher(struct contest *contest, struct searcher *searcher, b
     *searcher =
         (struct searcher){.contest = contest, .request = request_for(&contest->searching, "tea")};
     searcher->request.client = searcher->request.context = searcher;
+    searcher->request.is_abandoned = &searcher->is_abandoned;
+    searcher->request.wait_until_ns = searcher->request.deadline_ns; /* outlasts an AWAIT */
     searcher->request.find_channel = is_slow ? find_slowly : find_as_newcomer;
     assert_int_equal(pthread_create(&searcher->thread, NULL, run_searcher, searcher), 0);
 }
@@ -143,6 +148,59 @@ static void test_the_oldest_scan_never_starts_over(void **state)
     searching_close(&s);
 }
 
+static void expect_timeout(struct searcher *searcher)
+{
+    AWAIT(searcher->has_ended);
+    pthread_join(searcher->thread, NULL);
+    assert_int_equal(searcher->rc, ERR_TIMEOUT);
+    search_result_finish(&searcher->result);
+}
+
+static void test_abandoned_searches_end_whether_queued_or_running(void **state)
+{
+    struct contest contest = {0};
+    struct searching *s = &contest.searching;
+    searching_open(s, 0);
+    apply(&s->chat, create_command("a", ""));
+    apply(&s->chat, send_command("a", "", "tea"));
+    assert_int_equal(count_hits(s, "tea"), 1);
+    struct searcher running[SCHEDULER_SLOTS];
+    for (size_t i = 0; i < SCHEDULER_SLOTS; i++) {
+        start_searcher(&contest, &running[i], true);
+        AWAIT(contest.stalled_count == i + 1);
+        running[i].is_abandoned = true;
+    }
+    struct searcher queued;
+    start_searcher(&contest, &queued, false);
+    AWAIT(count_active(&contest) == SCHEDULER_SLOTS + 1);
+    queued.is_abandoned = true;
+    expect_timeout(&queued);
+    CHANGE(contest.may_resume = contest.has_newcomer_run = true);
+    for (size_t i = 0; i < SCHEDULER_SLOTS; i++) {
+        expect_timeout(&running[i]);
+    }
+    assert_int_equal(count_active(&contest), 0);
+    assert_int_equal(count_hits(s, "tea"), 1);
+    searching_close(s);
+}
+
+static void test_an_abandoned_search_stops_waiting_for_the_index(void **state)
+{
+    struct contest contest = {0};
+    struct searching *s = &contest.searching;
+    searching_init(s, 0);
+    s->spare_bytes = 0;
+    start_search(s);
+    apply(&s->chat, create_command("a", ""));
+    apply(&s->chat, send_command("a", "", "tea"));
+    struct searcher searcher;
+    start_searcher(&contest, &searcher, false);
+    AWAIT(contest.has_newcomer_run);
+    searcher.is_abandoned = true;
+    expect_timeout(&searcher);
+    searching_close(s);
+}
+
 /* With a deadline of 0, an entry that would have to wait times out, and stays until it leaves. */
 static void test_slots_go_round_and_a_backlog_gives_no_advantage(void **state)
 {
@@ -180,6 +238,8 @@ int main(void)
         cmocka_unit_test(test_a_slow_search_yields_while_it_scans),
         cmocka_unit_test(test_a_scan_beyond_the_limit_yields_its_scanner_too),
         cmocka_unit_test(test_the_oldest_scan_never_starts_over),
+        cmocka_unit_test(test_abandoned_searches_end_whether_queued_or_running),
+        cmocka_unit_test(test_an_abandoned_search_stops_waiting_for_the_index),
         cmocka_unit_test(test_slots_go_round_and_a_backlog_gives_no_advantage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
