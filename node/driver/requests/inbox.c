@@ -8,6 +8,7 @@ void node_inbox_init(struct node *node)
     struct node_inbox *inbox = &node->inbox;
     pthread_mutex_init(&inbox->lock, NULL);
     list_init(&inbox->requests);
+    list_init(&inbox->gathered);
     list_init(&inbox->events);
     list_init(&inbox->jobs);
 }
@@ -16,6 +17,7 @@ void node_inbox_finish(struct node *node)
 {
     struct node_inbox *inbox = &node->inbox;
     CHECK(list_is_empty(&inbox->requests));
+    CHECK(list_is_empty(&inbox->gathered));
     struct list *link;
     while ((link = list_pop_front(&inbox->events)) != NULL) {
         struct peer_event *event = LIST_ENTRY(link, struct peer_event, link);
@@ -27,11 +29,23 @@ void node_inbox_finish(struct node *node)
     pthread_mutex_destroy(&inbox->lock);
 }
 
+/* Requires the lock. */
+static void release_gathered(struct node_inbox *inbox)
+{
+    list_splice_back(&inbox->requests, &inbox->gathered);
+    inbox->gathered_until_ns = 0;
+}
+
 void node_inbox_take(struct node *node, struct list *events, struct list *jobs,
                      struct list *requests)
 {
     struct node_inbox *inbox = &node->inbox;
     pthread_mutex_lock(&inbox->lock);
+    if (inbox->gathered_until_ns == 0 && !list_is_empty(&inbox->gathered)) {
+        inbox->gathered_until_ns = node->now_ns + NODE_GATHER_NS;
+    } else if (node->now_ns >= inbox->gathered_until_ns) {
+        release_gathered(inbox);
+    }
     list_splice_back(events, &inbox->events);
     list_splice_back(jobs, &inbox->jobs);
     list_splice_back(requests, &inbox->requests);
@@ -43,6 +57,7 @@ void node_inbox_close(struct node *node, struct list *last)
     struct node_inbox *inbox = &node->inbox;
     pthread_mutex_lock(&inbox->lock);
     inbox->is_closed = true;
+    release_gathered(inbox);
     list_splice_back(last, &inbox->requests);
     pthread_mutex_unlock(&inbox->lock);
 }
@@ -98,6 +113,9 @@ void node_end_burst(struct node *node)
     burst.has_begun = false;
     burst.held = 0;
     if (is_wanted) {
+        pthread_mutex_lock(&node->inbox.lock);
+        release_gathered(&node->inbox);
+        pthread_mutex_unlock(&node->inbox.lock);
         node_wake(node);
     }
 }
@@ -107,17 +125,25 @@ int node_submit(struct node *node, struct node_request *request)
     if (!node_take_room(node, request->command_size)) {
         return ERR_FULL;
     }
+    const bool is_small =
+        request->kind == NODE_REQUEST_COMMAND && request->command_size <= NODE_GATHER_BYTES_MAX;
+    const bool is_held =
+        burst.has_begun && burst.held + 1 < (is_small ? NODE_GATHER_MAX : NODE_BURST_MAX);
     pthread_mutex_lock(&node->inbox.lock);
     bool is_closed = node->inbox.is_closed;
     if (!is_closed) {
-        list_push_back(&node->inbox.requests, &request->link);
+        list_push_back(&node->inbox.gathered, &request->link);
+    }
+    if (!is_held || !is_small) {
+        release_gathered(&node->inbox);
     }
     pthread_mutex_unlock(&node->inbox.lock);
     if (is_closed) {
         node_give_room(node, request->command_size);
         return ERR_CLOSED;
     }
-    if (burst.has_begun && ++burst.held < NODE_BURST_MAX) {
+    if (is_held) {
+        burst.held++;
         return 0;
     }
     burst.held = 0;

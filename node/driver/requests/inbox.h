@@ -9,10 +9,17 @@
 #include <stdatomic.h>
 
 #define NODE_BURST_MAX 64u /* requests of a burst that wait for a turn together */
+/* The small commands of a burst are *gathered*: a turn that runs meanwhile leaves them, so that
+ * they share one commit. These are the limits of their size, their number and that delay. */
+#define NODE_GATHER_BYTES_MAX 1024u
+#define NODE_GATHER_MAX 256u
+#define NODE_GATHER_NS (3 * NS_PER_MS)
 
 struct node_inbox {
     pthread_mutex_t lock;
     struct list requests;
+    struct list gathered;       /* these follow `requests` */
+    uint64_t gathered_until_ns; /* 0: no turn has left them yet */
     struct list events;
     struct list jobs;
     bool is_closed;
@@ -24,7 +31,7 @@ struct node_inbox {
 void node_inbox_init(struct node *node);
 /* Frees events and jobs. No request may be left. */
 void node_inbox_finish(struct node *node);
-/* Moves everything that has arrived to the lists. */
+/* Moves everything that has arrived to the lists, except what is still being gathered. */
 void node_inbox_take(struct node *node, struct list *events, struct list *jobs,
                      struct list *requests);
 /* Refuses later requests, and moves those that have arrived to `last`. */

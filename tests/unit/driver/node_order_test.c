@@ -229,7 +229,7 @@ static void count_wake(void *context)
 
 static void test_requests_of_a_burst_ask_for_one_turn(void **state)
 {
-    static struct net_call calls[2 * NODE_BURST_MAX];
+    static struct net_call calls[2 * NODE_GATHER_MAX];
     struct net *net = net_create();
     int leader = net_await_leader(net);
     struct node *node = net->nodes[leader].node;
@@ -247,7 +247,7 @@ static void test_requests_of_a_burst_ask_for_one_turn(void **state)
     node_end_burst(node);
     assert_int_equal(wakes, 1); /* nothing was submitted */
     node_begin_burst();
-    for (size_t i = 3; i < 3 + NODE_BURST_MAX; i++) {
+    for (size_t i = 3; i < 3 + NODE_GATHER_MAX; i++) {
         net_call(net, leader, &calls[i], "x");
     }
     assert_int_equal(wakes, 2); /* so many do not wait for the end */
@@ -255,10 +255,93 @@ static void test_requests_of_a_burst_ask_for_one_turn(void **state)
     assert_int_equal(wakes, 2);
     node->options.wake = NULL;
     net_run(net, 100 * NS_PER_MS);
-    for (size_t i = 0; i < 3 + NODE_BURST_MAX; i++) {
+    for (size_t i = 0; i < 3 + NODE_GATHER_MAX; i++) {
         net_finish_call(&calls[i]);
     }
     net_destroy(net);
+}
+
+static raft_index count_proposed_in_turn(struct net *net, int leader)
+{
+    const raft_index before = wal_last_index(net->nodes[leader].node->wal);
+    net_turn(net, leader);
+    return wal_last_index(net->nodes[leader].node->wal) - before;
+}
+
+static void test_a_turn_does_not_split_a_short_burst(void **state)
+{
+    static const char large[NODE_GATHER_BYTES_MAX];
+    struct net_call calls[6];
+    struct net *net = net_create();
+    const int leader = net_await_leader(net);
+    struct node *node = net->nodes[leader].node;
+    net_run(net, 100 * NS_PER_MS);
+    node_begin_burst();
+    net_call(net, leader, &calls[0], "x");
+    assert_int_equal(count_proposed_in_turn(net, leader), 0);
+    net_call(net, leader, &calls[1], "x");
+    node_end_burst(node);
+    assert_int_equal(count_proposed_in_turn(net, leader), 2);
+
+    /* A large command neither waits nor overtakes. */
+    node_begin_burst();
+    net_call(net, leader, &calls[2], "x");
+    net_call_bytes(net, leader, &calls[3], (struct bytes){large, sizeof(large)});
+    assert_int_equal(count_proposed_in_turn(net, leader), 2);
+
+    /* Later commands do not extend the wait. */
+    net_call(net, leader, &calls[4], "x");
+    assert_int_equal(count_proposed_in_turn(net, leader), 0);
+    net->now_ns += NODE_GATHER_NS - 1;
+    net_call(net, leader, &calls[5], "x");
+    assert_int_equal(count_proposed_in_turn(net, leader), 0);
+    net->now_ns++;
+    assert_int_equal(count_proposed_in_turn(net, leader), 2);
+    node_end_burst(node);
+
+    net_run(net, 100 * NS_PER_MS);
+    for (size_t i = 0; i < sizeof(calls) / sizeof(calls[0]); i++) {
+        assert_int_equal(calls[i].request.index, calls[0].request.index + i);
+        net_finish_call(&calls[i]);
+    }
+    net_destroy(net);
+}
+
+static void test_reads_of_a_burst_ask_for_a_turn_sooner(void **state)
+{
+    static struct node_request reads[NODE_BURST_MAX];
+    struct net *net = net_create();
+    struct node *node = net->nodes[net_await_leader(net)].node;
+    int wakes = 0;
+    node->options.wake = count_wake;
+    node->options.wake_context = &wakes;
+    node_begin_burst();
+    for (size_t i = 0; i < NODE_BURST_MAX; i++) {
+        assert_int_equal(wakes, 0);
+        reads[i] = (struct node_request){
+            .kind = NODE_REQUEST_READ, .deadline_ns = UINT64_MAX, .done = count_end};
+        assert_int_equal(node_submit(node, &reads[i]), 0);
+    }
+    assert_int_equal(wakes, 1);
+    node_end_burst(node);
+    node->options.wake = NULL;
+    net_destroy(net);
+}
+
+static void test_a_stop_ends_the_commands_of_an_open_burst(void **state)
+{
+    struct net_call call;
+    struct net *net = net_create();
+    struct net *other = net_create(); /* to end the burst on */
+    const int leader = net_await_leader(net);
+    node_begin_burst();
+    net_call(net, leader, &call, "x");
+    net_destroy(net);
+    node_end_burst(other->nodes[0].node);
+    assert_true(call.is_done);
+    assert_int_equal(call.request.outcome, NODE_DRAINING);
+    net_finish_call(&call);
+    net_destroy(other);
 }
 
 int main(void)
@@ -274,6 +357,9 @@ int main(void)
         cmocka_unit_test(test_a_crowd_is_answered_in_order_over_several_turns),
         cmocka_unit_test(test_what_waits_is_bounded_by_bytes),
         cmocka_unit_test(test_requests_of_a_burst_ask_for_one_turn),
+        cmocka_unit_test(test_a_turn_does_not_split_a_short_burst),
+        cmocka_unit_test(test_reads_of_a_burst_ask_for_a_turn_sooner),
+        cmocka_unit_test(test_a_stop_ends_the_commands_of_an_open_burst),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
