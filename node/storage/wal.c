@@ -197,48 +197,33 @@ void wal_get_stats(const struct wal *wal, struct wal_stats *out)
 
 /* ---- staging ---- */
 
-/* Copies the payload. The copy of an empty one is not NULL. */
-static uint8_t *copy_payload(struct bytes data)
-{
-    uint8_t *copy = malloc(data.size + 1);
-    if (copy != NULL && data.size > 0) {
-        memcpy(copy, data.data, data.size);
-    }
-    return copy;
-}
-
 int wal_stage_entry(struct wal *wal, const struct wal_entry *entry)
 {
     if (entry->data.size > WAL_ENTRY_BYTES_MAX || entry->index < wal_first_index(wal) ||
         entry->index > wal_last_index(wal) + 1) {
         return ERR_INVALID;
     }
-    int rc = wal_index_reserve(&wal->index);
-    if (rc != 0) {
-        return rc;
-    }
-    uint8_t *copy = copy_payload(entry->data);
-    if (copy == NULL) {
-        return ERR_NOMEM;
-    }
-    struct wal_entry copied = *entry;
-    copied.data.data = copy;
-    uint32_t offset = (uint32_t)wal->staged.size;
-    wal_record_append_entry(&wal->staged, &copied);
-    if (buf_failed(&wal->staged)) {
-        wal->staged.failed = false;
-        free(copy);
-        return ERR_NOMEM;
-    }
-    wal_index_truncate(&wal->index, entry->index - 1);
     struct wal_slot slot = {
         .term = entry->term,
-        .cached = copy,
-        .offset = offset,
+        .offset = (uint32_t)wal->staged.size,
         .length = (uint32_t)entry->data.size,
         .type = entry->type,
         .state = SLOT_STAGED,
     };
+    int rc = wal_index_reserve(&wal->index);
+    rc = rc == 0 ? wal_index_copy_payload(&wal->index, entry->data, &slot) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    struct wal_entry copied = *entry;
+    copied.data.data = slot.cached;
+    wal_record_append_entry(&wal->staged, &copied);
+    if (buf_failed(&wal->staged)) {
+        wal->staged.failed = false;
+        wal_index_free_payload(&slot);
+        return ERR_NOMEM;
+    }
+    wal_index_truncate(&wal->index, entry->index - 1);
     wal_index_push(&wal->index, &slot);
     if (wal->staged_first == 0 || entry->index < wal->staged_first) {
         wal->staged_first = entry->index;

@@ -3,11 +3,74 @@
 
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/pool.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #define SHRUNK_SLOTS_MIN (1u << 18)
+#define SHARED_BLOCK_BYTES (16u << 10)
+#define SHARED_PAYLOAD_BYTES_MAX 1024u
+
+/* Payloads are freed in about the order in which they come, so small ones share an allocation. */
+struct wal_block {
+    size_t references; /* its payloads, and the index while it fills it */
+    size_t used_bytes;
+    uint8_t data[];
+};
+
+static struct wal_block *create_block(size_t bytes)
+{
+    struct wal_block *block = malloc(sizeof(*block) + bytes);
+    if (block != NULL) {
+        *block = (struct wal_block){0};
+    }
+    return block;
+}
+
+static void release_block(struct wal_block *block)
+{
+    if (block != NULL && --block->references == 0) {
+        free(block);
+    }
+}
+
+static struct wal_block *find_block(struct wal_index *index, size_t bytes)
+{
+    if (bytes > SHARED_PAYLOAD_BYTES_MAX || !POOL_KEEPS_BLOCKS) {
+        return create_block(bytes);
+    }
+    if (index->block == NULL || index->block->used_bytes + bytes > SHARED_BLOCK_BYTES) {
+        release_block(index->block);
+        index->block = create_block(SHARED_BLOCK_BYTES);
+        if (index->block != NULL) {
+            index->block->references = 1;
+        }
+    }
+    return index->block;
+}
+
+int wal_index_copy_payload(struct wal_index *index, struct bytes payload, struct wal_slot *slot)
+{
+    struct wal_block *block = find_block(index, payload.size);
+    if (block == NULL) {
+        return ERR_NOMEM;
+    }
+    slot->block_offset = (uint16_t)block->used_bytes;
+    slot->cached = block->data + block->used_bytes;
+    if (payload.size > 0) {
+        memcpy(slot->cached, payload.data, payload.size);
+    }
+    block->used_bytes += payload.size;
+    block->references++;
+    return 0;
+}
+
+void wal_index_free_payload(struct wal_slot *slot)
+{
+    release_block((void *)(slot->cached - slot->block_offset - offsetof(struct wal_block, data)));
+    slot->cached = NULL;
+}
 
 uint64_t wal_index_last(const struct wal_index *index)
 {
@@ -56,8 +119,7 @@ void wal_index_push(struct wal_index *index, const struct wal_slot *slot)
 static void drop_payload(struct wal_index *index, struct wal_slot *slot)
 {
     if (slot->cached != NULL) {
-        free(slot->cached);
-        slot->cached = NULL;
+        wal_index_free_payload(slot);
         index->cached_bytes -= slot->length;
     }
 }
@@ -126,6 +188,7 @@ void wal_index_evict(struct wal_index *index, uint64_t bytes_max)
 void wal_index_finish(struct wal_index *index)
 {
     wal_index_truncate(index, index->base);
+    release_block(index->block);
     free(index->slots);
     memset(index, 0, sizeof(*index));
 }

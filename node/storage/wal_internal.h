@@ -173,6 +173,7 @@ struct wal_slot {
     uint32_t length;  /* of the payload */
     uint8_t type;
     uint8_t state;
+    uint16_t block_offset; /* of `cached` in the data of its wal_block */
 };
 
 struct wal_index {
@@ -184,6 +185,7 @@ struct wal_index {
     uint64_t base_term;
     uint64_t cached_first; /* entries from here on have their payload in memory */
     uint64_t cached_bytes;
+    struct wal_block *block; /* takes the next small payloads; may be NULL */
 };
 
 uint64_t wal_index_last(const struct wal_index *index);
@@ -191,6 +193,10 @@ uint64_t wal_index_last(const struct wal_index *index);
 struct wal_slot *wal_index_at(const struct wal_index *index, uint64_t entry_index);
 /* Makes room for one slot, so that wal_index_push() cannot fail. */
 int wal_index_reserve(struct wal_index *index);
+/* Sets slot->cached to a copy, which is not NULL even if it is empty. Errors: ERR_NOMEM. */
+int wal_index_copy_payload(struct wal_index *index, struct bytes payload, struct wal_slot *slot);
+/* For a slot that is not pushed after all. */
+void wal_index_free_payload(struct wal_slot *slot);
 /* Takes ownership of slot->cached. */
 void wal_index_push(struct wal_index *index, const struct wal_slot *slot);
 void wal_index_truncate(struct wal_index *index, uint64_t last);

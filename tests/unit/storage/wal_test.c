@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include <fcntl.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -352,6 +353,34 @@ static void test_an_existing_index_replaces_the_suffix(void **state)
     }
 }
 
+static size_t mixed_size(uint64_t index)
+{
+    return index % 7 == 0 ? 0 : index * 97 % 1200;
+}
+
+static void test_cached_payloads_outlive_their_neighbors_and_are_freed(void **state)
+{
+    enum { GROUP = 100, ENTRIES = 40 * GROUP, REPLACED = 30 };
+    struct place *place = *state;
+    const size_t bytes_before = mallinfo2().uordblks;
+    for (uint64_t last = GROUP; last <= ENTRIES; last += GROUP) {
+        const uint64_t first = last - GROUP + 1;
+        for (uint64_t i = first; i <= last; i++) {
+            stage(place, i, last, mixed_size(i));
+        }
+        for (uint64_t i = last - REPLACED; i <= last; i++) {
+            stage(place, i, last + 1, mixed_size(i));
+        }
+        for (int pass = 0; pass < 2; pass++) {
+            for (uint64_t i = first; i <= last; i++) {
+                expect(place, i, last + (i >= last - REPLACED), mixed_size(i));
+            }
+            assert_int_equal(wal_commit(place->wal), 0);
+        }
+    }
+    assert_true(mallinfo2().uordblks < bytes_before + (1u << 20)); /* of 2.7 MB staged */
+}
+
 static void test_gaps_and_oversize_are_refused(void **state)
 {
     struct place *place = *state;
@@ -568,6 +597,7 @@ int main(void)
         TEST(test_a_spare_made_elsewhere_is_used),
         TEST(test_staged_entries_are_gone_after_reopening),
         TEST(test_an_existing_index_replaces_the_suffix),
+        TEST(test_cached_payloads_outlive_their_neighbors_and_are_freed),
         TEST(test_gaps_and_oversize_are_refused),
         TEST(test_the_largest_entries_get_segments_of_their_own),
         TEST(test_hard_state_outlives_the_segment_it_was_written_in),
