@@ -289,6 +289,29 @@ enum { IS_LETTER = 1, IS_V = 2, IS_DIGIT = 4, IS_SPECIAL = 8 };
 
 static const uint8_t kinds[] = {KINDS_64(0), KINDS_64(64), KINDS_64(128), KINDS_64(192)};
 
+typedef int8_t lanes __attribute__((vector_size(16)));
+
+/* Folds the bytes at `data` at once, if each of them becomes one byte: they are plain, and no
+ * separator follows another. It also reads the byte before them. */
+static bool fold_lanes(uint8_t *out, const uint8_t *data)
+{
+    lanes bytes;
+    lanes before;
+    memcpy(&bytes, data, sizeof(bytes));
+    memcpy(&before, data - 1, sizeof(before));
+    const lanes is_digit = (bytes >= '0') & (bytes <= '9');
+    const lanes is_letter = is_digit | (((bytes | 0x20) >= 'a') & ((bytes | 0x20) <= 'z'));
+    const lanes was_letter =
+        ((before >= '0') & (before <= '9')) | (((before | 0x20) >= 'a') & ((before | 0x20) <= 'z'));
+    const lanes is_hard = ~(is_letter | was_letter) | (is_digit & ((before | 0x20) == 'v')) |
+                          (bytes < 0) | (bytes == '+') | (bytes == '#');
+    const lanes folded = (bytes & is_letter) | 0x20;
+    memcpy(out, &folded, sizeof(folded));
+    uint64_t halves[2];
+    memcpy(halves, &is_hard, sizeof(halves));
+    return (halves[0] | halves[1]) == 0;
+}
+
 /* Folds a whole text without a branch for each word, which is several times faster. Returns false,
  * and has appended nothing, if it may have a sign or a version, or has a character beyond ASCII. */
 static bool fold_plain_text(struct buf *out, struct bytes text)
@@ -301,12 +324,20 @@ static bool fold_plain_text(struct buf *out, struct bytes text)
     }
     unsigned special = 0;
     unsigned before = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        const unsigned kind = kinds[data[i]];
-        special |= kind & (before << 1 | IS_SPECIAL);
-        *at = (uint8_t)((data[i] & -(kind & IS_LETTER)) | 0x20);
-        at += (kind | before) & IS_LETTER;
-        before = kind;
+    for (size_t i = 0; i < text.size;) {
+        const size_t end = i == 0 ? 1 : i + sizeof(lanes);
+        if (i > 0 && end <= text.size && fold_lanes(at, data + i)) {
+            at += sizeof(lanes);
+            before = kinds[data[end - 1]];
+            i = end;
+        }
+        for (; i < end && i < text.size; i++) {
+            const unsigned kind = kinds[data[i]];
+            special |= kind & (before << 1 | IS_SPECIAL);
+            *at = (uint8_t)((data[i] & -(kind & IS_LETTER)) | 0x20);
+            at += (kind | before) & IS_LETTER;
+            before = kind;
+        }
     }
     *at = ' ';
     const bool is_plain = (special & (IS_SPECIAL | IS_DIGIT)) == 0;

@@ -319,6 +319,10 @@ static void test_plain_text_folds_as_any_other(void **state)
         struct buf plain = {0};
         struct buf general = {0};
         for (uint64_t left = random_below(&random, 12); left > 0; left--) {
+            if (i % 2 == 0 && random_below(&random, 3) == 0) { /* long enough for the vectors */
+                buf_append(&text, "Over 90 lazy,Quick Zebras/Ants:gro\xc3\x9f",
+                           random_below(&random, 37));
+            }
             buf_append_byte(&text, random_below(&random, 2) == 0
                                        ? (uint8_t) "vV1 aZ."[random_below(&random, 7)]
                                        : (uint8_t)random_below(&random, 0x80));
