@@ -5,10 +5,11 @@
  * behind shorter ones, and big-endian does the rest. */
 size_t fields_put_integer(uint8_t *out, uint64_t value)
 {
-    size_t extra = 0;
-    while (extra < 8 && (value >> (7 * (extra + 1))) != 0) {
-        extra++;
+    if (value < 0x80) {
+        out[0] = (uint8_t)value;
+        return 1;
     }
+    const size_t extra = value >> 56 != 0 ? 8 : (63 - (size_t)__builtin_clzll(value)) / 7;
     uint8_t marks = (uint8_t)(0xff00u >> extra);
     for (size_t i = extra; i > 0; i--) {
         out[i] = (uint8_t)value;
@@ -43,6 +44,9 @@ size_t fields_get_integer(const uint8_t *data, size_t size, uint64_t *out)
 
 uint64_t fields_take_integer(struct bytes_reader *reader)
 {
+    if (!reader->failed && bytes_reader_left(reader) > 0 && *reader->at < 0x80) {
+        return *reader->at++;
+    }
     uint64_t value = 0;
     size_t size =
         reader->failed ? 0 : fields_get_integer(reader->at, bytes_reader_left(reader), &value);
