@@ -5,12 +5,16 @@
 #include "base/errors.h"
 #include "base/pool.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define SHRUNK_SLOTS_MIN (1u << 18)
 #define SHARED_BLOCK_BYTES (16u << 10)
-#define SHARED_PAYLOAD_BYTES_MAX 1024u
+/* AddressSanitizer sees a use after free only of a payload that has its own block. */
+#define SHARED_PAYLOAD_BYTES_MAX (POOL_KEEPS_BLOCKS ? 1024u : 32u)
+
+static_assert(SHARED_BLOCK_BYTES <= UINT16_MAX, "a slot's block_offset has 16 bits");
 
 /* Payloads are freed in about the order in which they come, so small ones share an allocation. */
 struct wal_block {
@@ -37,7 +41,7 @@ static void release_block(struct wal_block *block)
 
 static struct wal_block *find_block(struct wal_index *index, size_t bytes)
 {
-    if (bytes > SHARED_PAYLOAD_BYTES_MAX || !POOL_KEEPS_BLOCKS) {
+    if (bytes > SHARED_PAYLOAD_BYTES_MAX) {
         return create_block(bytes);
     }
     if (index->block == NULL || index->block->used_bytes + bytes > SHARED_BLOCK_BYTES) {
