@@ -1,5 +1,5 @@
 /* The inbox: events, jobs and requests from other threads, and the limits of requests. All
- * functions may be called on any thread, except init and finish. */
+ * functions may be called on any thread, except init, take and finish. */
 #ifndef RAFTOGRAM_DRIVER_INBOX_H
 #define RAFTOGRAM_DRIVER_INBOX_H
 
@@ -10,10 +10,10 @@
 
 #define NODE_BURST_MAX 64u /* requests of a burst that wait for a turn together */
 /* The small commands of a burst are *gathered*: a turn that runs meanwhile leaves them, so that
- * they share one commit. These are the limits of their size, their number and that delay. */
+ * they share one commit. Any other request releases them, as does the end of any thread's burst. */
 #define NODE_GATHER_BYTES_MAX 1024u
 #define NODE_GATHER_MAX 256u
-#define NODE_GATHER_NS (3 * NS_PER_MS)
+#define NODE_GATHER_NS (3 * NS_PER_MS) /* after the first turn that left them, turns take them */
 
 struct node_inbox {
     pthread_mutex_t lock;
