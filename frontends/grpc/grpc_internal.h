@@ -102,7 +102,7 @@ struct call {
     size_t request_bytes; /* encoded bytes of the last request */
     bool is_json;         /* whether the last request was JSON; answers are alike */
     /* Server's thread. */
-    atomic_bool is_over; /* `closed` has run */
+    atomic_bool is_over; /* `closed` has run; a search reads it on its own thread */
     bool has_request;
     struct connection_seat *seat; /* of a proxy's connection; NULL: none (caller.c) */
     uint64_t seat_turn;

@@ -218,6 +218,7 @@ struct dispatch_method {
     bool is_probe;        /* served at every capacity limit */
     bool has_text_encoding; /* its JSON request may have `encoding` */
     bool is_compressible;   /* a frontend may compress its response */
+    bool is_cancellable;    /* it ends early when its client has gone */
     enum dispatch_request_size request_size;
     const char *http_hint;        /* the error that names its own HTTP route; NULL: it has none */
     const struct method_row *row; /* private to dispatch and the services */
@@ -239,7 +240,7 @@ bool dispatch_has_service(const char *path);
 /* Numbers of gRPC status codes. */
 enum dispatch_code {
     DISPATCH_OK = 0,
-    DISPATCH_CANCELLED = 1, /* only counted: the client has gone */
+    DISPATCH_CANCELLED = 1, /* never delivered: the client has gone */
     DISPATCH_INVALID_ARGUMENT = 3,
     DISPATCH_DEADLINE_EXCEEDED = 4,
     DISPATCH_NOT_FOUND = 5,

@@ -128,6 +128,7 @@ enum method_flag {
     /* Of a read. A compressed size tells how much one part of a text resembles another, so no
      * response may have a credential, or messages of more than one channel. */
     METHOD_COMPRESSIBLE = 1 << 25,
+    METHOD_CANCELLABLE = 1 << 26, /* a long read that heeds dispatch_call.is_abandoned */
 };
 
 /* The functions of a method that answers with a stream (streams.c). Each call has a thread, so that

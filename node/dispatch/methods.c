@@ -60,6 +60,7 @@ static void add_method(const struct method_row *row)
         .is_probe = (row->flags & METHOD_PROBE) != 0,
         .has_text_encoding = (row->flags & METHOD_TEXT_ENCODING) != 0,
         .is_compressible = (row->flags & METHOD_COMPRESSIBLE) != 0,
+        .is_cancellable = (row->flags & METHOD_CANCELLABLE) != 0,
         .request_size = row->request_size,
         .http_hint = row->http_hint,
         .row = row,

@@ -145,7 +145,7 @@ bool connect_call(const struct request *request, const struct connect_request *c
     base->dispatch.deadline_ns = session_now_ns(session) + timeout_ms * NS_PER_MS;
     dispatch_call_set_trace(&base->dispatch, request->head->traceparent);
     http1_defer(&session->http, &work->responder, base->dispatch.deadline_ns + LATE_NS);
-    if (call->method->id == DISPATCH_SEARCH_MESSAGES) {
+    if (call->method->is_cancellable) {
         http1_detect_close(&session->http);
     }
     if (is_large) {

@@ -271,6 +271,13 @@ static int find(const struct search_job *job, struct bytes stored_id, struct sea
     return rc;
 }
 
+/* A gRPC call is also closed at its deadline. */
+static bool is_cancelled(const struct dispatch_call *call)
+{
+    return call->is_abandoned != NULL && atomic_load(call->is_abandoned) &&
+           clock_monotonic_ns(clock_system()) < call->deadline_ns;
+}
+
 static void serve(const struct search_job *job)
 {
     struct work *work = job->work;
@@ -284,7 +291,7 @@ static void serve(const struct search_job *job)
     int rc = find(job, bytes_of_text(channel.id), &result);
     if (rc == 0) {
         respond(work, &result);
-    } else if (rc == ERR_TIMEOUT && work->call->is_abandoned != NULL && *work->call->is_abandoned) {
+    } else if (rc == ERR_TIMEOUT && is_cancelled(work->call)) {
         dispatch_status_set(&work->call->status, DISPATCH_CANCELLED, NULL, "the client has gone");
         dispatch_finish_work(work, NULL);
     } else if (rc == ERR_TIMEOUT) {
@@ -350,7 +357,8 @@ static void search_read(struct work *work)
 }
 
 const struct method_row search_methods[] = {
-    METHOD(SEARCH_MESSAGES, "SearchMessages", AUTH_READ, METHOD_LISTS | METHOD_NAMES_OTHERS,
-           search_prepare, search_applied, search_read, .action = CHANNEL_READ),
+    METHOD(SEARCH_MESSAGES, "SearchMessages", AUTH_READ,
+           METHOD_LISTS | METHOD_NAMES_OTHERS | METHOD_CANCELLABLE, search_prepare, search_applied,
+           search_read, .action = CHANNEL_READ),
     {0},
 };
