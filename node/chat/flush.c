@@ -6,12 +6,17 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 enum { SETTLE_MAX = 256 /* channels settled under one hold of the lock */ };
 enum { PREFETCH_MESSAGES = 16 }; /* how far loops over messages fetch ahead */
 /* Tiny messages take several times their size in memory. Uploads are refused once half of the
  * overlay is taken, so a generation does not wait that long. */
 #define GENERATION_MEMORY_MAX (CHAT_OVERLAY_BYTES_MAX / 16 * 7)
+/* Messages are appended, but each record may rewrite a page of its own, and the next generation
+ * rewrites many of these again. So records lengthen the rest that follows their flush. */
+#define RECORD_REST_NS UINT64_C(250000)
+#define RESTING_RECORDS_MAX 1800u
 
 /* The state of a channel of a generation after it is written. */
 struct settled_channel {
@@ -177,11 +182,12 @@ static void freeze_at_batch_boundary(struct chat *chat, struct generation *spare
 
 /* All nodes apply the same entries, so they would flush at the same time, and no majority would
  * have an idle disk. Their clocks differ, which makes them a seed. */
-static uint64_t choose_rest_ns(uint64_t now_ns)
+static uint64_t choose_rest_ns(const struct generation *flushed, uint64_t now_ns)
 {
     struct random random;
     random_seed(&random, now_ns);
-    return CHAT_GENERATION_REST_NS_MIN +
+    return MIN(flushed->value_count, RESTING_RECORDS_MAX) * RECORD_REST_NS +
+           CHAT_GENERATION_REST_NS_MIN +
            random_below(&random, CHAT_GENERATION_REST_NS_MAX - CHAT_GENERATION_REST_NS_MIN);
 }
 
@@ -200,7 +206,7 @@ static int make_frozen(struct chat *chat, enum chat_flush_reason reason, uint64_
         is_due = chat->overlay.frozen != NULL || chat->overlay.active->entry_count > 0;
     }
     if (is_due && chat->overlay.frozen == NULL) {
-        chat->rest_until_ns = now_ns + choose_rest_ns(now_ns);
+        chat->rest_until_ns = now_ns + choose_rest_ns(chat->overlay.active, now_ns);
         freeze_at_batch_boundary(chat, spare);
         spare = NULL;
     }

@@ -608,10 +608,15 @@ static void test_a_generation_soon_after_another_waits_until_it_is_large(void **
 }
 
 /* How long a node rests after a flush at `now_ns` of its own clock. */
-static uint64_t rest_after_flush_ns(uint64_t now_ns)
+static uint64_t rest_after_flush_ns(uint64_t now_ns, unsigned records)
 {
     struct fixture f;
     fixture_open(&f);
+    for (unsigned i = 0; i < records; i++) {
+        char key[16];
+        snprintf(key, sizeof(key), "k%u", i);
+        apply(&f, set_command(key, "v"));
+    }
     apply_many(&f, CHAT_GENERATION_ENTRIES);
     assert_int_equal(chat_flush(f.chat, CHAT_FLUSH_IF_DUE, now_ns), 0);
     apply_many(&f, CHAT_GENERATION_ENTRIES);
@@ -620,12 +625,19 @@ static uint64_t rest_after_flush_ns(uint64_t now_ns)
     return rest_ns;
 }
 
+static void test_a_flush_of_many_records_is_followed_by_a_longer_rest(void **state)
+{
+    assert_true(rest_after_flush_ns(1, 10) < 2 * CHAT_GENERATION_REST_NS_MAX);
+    assert_in_range(rest_after_flush_ns(1, 5000), 5 * CHAT_GENERATION_REST_NS_MAX,
+                    CHAT_GENERATION_AGE_NS - 1);
+}
+
 static void test_nodes_with_the_same_entries_flush_at_different_times(void **state)
 {
     uint64_t shortest_ns = UINT64_MAX;
     uint64_t longest_ns = 0;
     for (uint64_t now_ns = 1; now_ns <= 8; now_ns++) {
-        uint64_t rest_ns = rest_after_flush_ns(now_ns);
+        uint64_t rest_ns = rest_after_flush_ns(now_ns, 0);
         shortest_ns = rest_ns < shortest_ns ? rest_ns : shortest_ns;
         longest_ns = rest_ns > longest_ns ? rest_ns : longest_ns;
     }
@@ -950,6 +962,7 @@ int main(void)
         cmocka_unit_test(test_overlay_at_its_bound_is_full_until_a_flush),
         cmocka_unit_test(test_generation_is_due_by_entries_and_told_once),
         cmocka_unit_test(test_nodes_with_the_same_entries_flush_at_different_times),
+        cmocka_unit_test(test_a_flush_of_many_records_is_followed_by_a_longer_rest),
         cmocka_unit_test(test_generation_is_due_by_age),
         cmocka_unit_test(test_a_generation_of_many_channels_waits_while_it_grows),
         cmocka_unit_test(test_tiny_messages_in_many_channels_do_not_fill_the_overlay),
