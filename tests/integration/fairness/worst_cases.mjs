@@ -201,7 +201,7 @@ const reads = {
   ReadRelated: largePage({ targetSequences: [1] }),
   ReadThread: largePage({ rootSequence: 1 }),
   ListPins: largePage({}),
-  'SearchMessages for the largest page': async (member) => ({ ...await largePage({ query: 'large' })(member), mayFail: ['CANCELLED'] }),
+  'SearchMessages for the largest page': largePage({ query: 'large' }),
   Subscribe: async (member) =>
     ({ request: { channelId: await largeMessages(member), afterSequence: 1, encoding: 'text' }, protocols: ['ws', 'grpc'] }),
   'ReadHistory past a long thread': async (member) =>
@@ -210,8 +210,7 @@ const reads = {
   'ReadReplies that finds none': async (member) =>
     ({ request: { channelId: await longThread(member), targetSequences: [2] }, calls: SLOW_CALLS,
       check: ({ scannedSequence }) => scannedSequence > 1000 }),
-  'SearchMessages for a phrase that none has': async (member) =>
-    ({ request: { channelId: await longThread(member), query: '"two one"' }, calls: SLOW_CALLS, mayFail: ['CANCELLED'] }),
+  'SearchMessages for a phrase that none has': async (member) => ({ request: { channelId: await longThread(member), query: '"two one"' }, calls: SLOW_CALLS }),
   GetThreads: async (member) =>
     ({ request: { channelId: await longThread(member), rootSequences: Array(1000).fill(1) }, calls: SLOW_CALLS,
       check: ({ threads }) => threads[0].unread >= 10_000 }),
