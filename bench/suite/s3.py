@@ -9,6 +9,7 @@ import hashlib
 import pathlib
 import random
 import statistics
+import tempfile
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -134,7 +135,9 @@ class Section(goals.Section):
         if program is None:
             say("s3: needs SeaweedFS (./do setup); left out")
             return document
-        with seaweedfs.running(program, self.folder / "seaweedfs") as store:
+        # On the nodes' disk, the writeback of its files would stall their logs, in whichever phase it happens.
+        with (tempfile.TemporaryDirectory(dir="/dev/shm") as memory,
+              seaweedfs.running(program, pathlib.Path(memory) / "seaweedfs") as store):
             rows = {row: functools.partial(self.run_row, store, row) for row in ROWS if row in self.arguments.s3_rows}
             return {**document, **goals.run_rows("s3", rows, say)}
 
