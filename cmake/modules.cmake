@@ -22,6 +22,17 @@ endif()
 # gcc for x86-64 clears and copies structs with `rep` instructions, which are slow to start.
 check_c_compiler_flag(-mstringop-strategy=libcall HAS_STRINGOP_STRATEGY)
 
+set(RAFTOGRAM_TUNING_FLAGS "")
+if(NOT RAFTOGRAM_SANITIZE)
+  # Symbols are bound at the start (hardening.cmake), so a call to a library needs no stub.
+  list(APPEND RAFTOGRAM_TUNING_FLAGS -fno-plt)
+  # Intel's cores from Skylake to Comet Lake decode a jump anew each time if it crosses such a boundary.
+  check_c_compiler_flag(-Wa,-mbranches-within-32B-boundaries HAS_BRANCH_ALIGNMENT)
+  if(HAS_BRANCH_ALIGNMENT)
+    list(APPEND RAFTOGRAM_TUNING_FLAGS -Wa,-mbranches-within-32B-boundaries)
+  endif()
+endif()
+
 # Flags that every target of ours shares.
 function(raftogram_target target)
   target_compile_options(${target} PRIVATE ${RAFTOGRAM_WARNINGS} ${RAFTOGRAM_SANITIZE_FLAGS})
@@ -35,6 +46,7 @@ function(raftogram_target target)
   target_link_libraries(${target} PRIVATE raftogram_hardening)
   # Nothing replaces our functions at run time, so calls within a file may be inlined despite -fPIC.
   target_compile_options(${target} PRIVATE -fno-semantic-interposition)
+  target_compile_options(${target} PRIVATE ${RAFTOGRAM_TUNING_FLAGS})
   if(HAS_STRINGOP_STRATEGY)
     target_compile_options(${target} PRIVATE -mstringop-strategy=libcall)
   endif()

@@ -24,7 +24,7 @@ INCLUDED = re.compile(r"^\.+ (.+)\n", re.MULTILINE)  # what -H prints
 # The flags for warnings, debug information and code generation. clang-tidy does not get them, so that all kinds of
 # build share its results. Fortified headers would hide library calls from the checks.
 IGNORED_FLAGS = re.compile(r" (-W(?!p,)\S+|-[gO]\S*|-fPI[CE]|-fstack-\S+|-fcf-protection=\S+|-fmacro-prefix-map=\S+"
-                           r"|-fno-semantic-interposition|-m(stringop-strategy|branch-protection)=\S+"
+                           r"|-fno-plt|-fno-semantic-interposition|-m(stringop-strategy|branch-protection)=\S+"
                            r"|-[DU]_FORTIFY_SOURCE\S*)(?= )")
 # The analyzer's memory is large and read at random, so huge pages make it faster.
 HUGE_PAGES = "GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864"
