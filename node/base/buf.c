@@ -197,8 +197,27 @@ size_t bytes_utf8_character(struct bytes bytes)
     return length;
 }
 
+static bool is_all_ascii(const uint8_t *data, size_t size)
+{
+    uint64_t bits = 0;
+    if (size < sizeof(bits)) {
+        for (size_t at = 0; at < size; at++) {
+            bits |= data[at];
+        }
+    } else {
+        bits = load_u64(data + size - sizeof(bits));
+        for (size_t at = 0; at + sizeof(bits) < size; at += sizeof(bits)) {
+            bits |= load_u64(data + at);
+        }
+    }
+    return (bits & 0x8080808080808080u) == 0;
+}
+
 bool bytes_is_utf8(struct bytes bytes)
 {
+    if (is_all_ascii(bytes.data, bytes.size)) {
+        return true;
+    }
     const uint8_t *next = bytes.data;
     size_t left = bytes.size;
     while (left > 0) {

@@ -13,12 +13,41 @@
 #define FIELDS_INTEGER_BYTES_MAX 9
 #define FIELDS_FIELD_BYTES_MAX (2 * FIELDS_INTEGER_BYTES_MAX)
 
+/* Most values are 0 or fit one byte, so those cases are inline. */
+
+static inline size_t fields_integer_size(uint64_t value)
+{
+    return value >> 56 != 0 ? 9 : 1 + (63 - (size_t)__builtin_clzll(value | 1)) / 7;
+}
+
+size_t fields_put_long_integer(uint8_t *out, uint64_t value);
+
 /* Writes 1 to 9 bytes; returns how many. */
-size_t fields_put_integer(uint8_t *out, uint64_t value);
+static inline size_t fields_put_integer(uint8_t *out, uint64_t value)
+{
+    if (value >= 0x80) {
+        return fields_put_long_integer(out, value);
+    }
+    out[0] = (uint8_t)value;
+    return 1;
+}
+
 /* Returns how many bytes were read; 0 if they are not an ordered integer in its shortest form. */
 size_t fields_get_integer(const uint8_t *data, size_t size, uint64_t *out);
+
 /* Takes an integer; 0 on failure, which the reader keeps. */
-uint64_t fields_take_integer(struct bytes_reader *reader);
+static inline uint64_t fields_take_integer(struct bytes_reader *reader)
+{
+    if (!reader->failed && bytes_reader_left(reader) > 0 && *reader->at < 0x80) {
+        return *reader->at++;
+    }
+    uint64_t value = 0;
+    size_t size =
+        reader->failed ? 0 : fields_get_integer(reader->at, bytes_reader_left(reader), &value);
+    reader->failed = size == 0;
+    reader->at += size;
+    return value;
+}
 
 /* Small magnitudes of either sign become small numbers. */
 static inline uint64_t fields_zigzag(int64_t value)
@@ -32,9 +61,27 @@ static inline int64_t fields_unzigzag(uint64_t value)
 }
 
 /* Writes a field, or nothing for the value 0. Returns the number of bytes. */
-size_t fields_put(uint8_t *out, uint64_t number, uint64_t value);
+static inline size_t fields_put(uint8_t *out, uint64_t number, uint64_t value)
+{
+    if (value == 0) {
+        return 0;
+    }
+    size_t size = fields_put_integer(out, number);
+    return size + fields_put_integer(out + size, value);
+}
+
 /* Takes the next field. `number` is that of the field before, 0 at first. Returns false at the end,
  * and on failure: a number that does not rise, or a value of 0. */
-bool fields_take(struct bytes_reader *reader, uint64_t *number, uint64_t *value);
+static inline bool fields_take(struct bytes_reader *reader, uint64_t *number, uint64_t *value)
+{
+    if (reader->failed || bytes_reader_left(reader) == 0) {
+        return false;
+    }
+    uint64_t taken = fields_take_integer(reader);
+    *value = fields_take_integer(reader);
+    reader->failed |= taken <= *number || *value == 0;
+    *number = taken;
+    return !reader->failed;
+}
 
 #endif

@@ -9,12 +9,6 @@
 #include <assert.h>
 #include <string.h>
 
-static size_t integer_size(uint64_t value)
-{
-    uint8_t scratch[FIELDS_INTEGER_BYTES_MAX];
-    return fields_put_integer(scratch, value);
-}
-
 /* ---- checksums ---- */
 
 uint64_t row_hash(enum row_database database, struct bytes key, struct bytes body)
@@ -300,12 +294,13 @@ size_t row_message_body_size(uint64_t channel_number, const struct message *mess
     if (has_fields(message)) {
         uint8_t scratch[MESSAGE_FIELDS * FIELDS_FIELD_BYTES_MAX];
         size_t fields = put_message_fields(scratch, message);
-        size = integer_size(fields) + fields;
+        size = fields_integer_size(fields) + fields;
         author_size |= ROW_MESSAGE_HAS_FIELDS;
     }
-    return size + integer_size(channel_number) + integer_size(message->sequence) +
-           integer_size(fields_zigzag(message->timestamp_ms)) + integer_size(author_size) +
-           integer_size(message->client_id_size) + message_data_bytes(message);
+    return size + fields_integer_size(channel_number) + fields_integer_size(message->sequence) +
+           fields_integer_size(fields_zigzag(message->timestamp_ms)) +
+           fields_integer_size(author_size) + fields_integer_size(message->client_id_size) +
+           message_data_bytes(message);
 }
 
 void row_message_encode(uint64_t channel_number, const struct message *message, uint8_t *body)

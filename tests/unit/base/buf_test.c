@@ -202,6 +202,18 @@ static void test_malformed_utf8_is_refused(void **state)
     }
 }
 
+static void test_a_bad_byte_is_found_at_every_place_in_ascii(void **state)
+{
+    uint8_t text[34];
+    for (size_t size = 0; size < sizeof(text); size++) {
+        for (size_t at = 0; at <= size; at++) {
+            memset(text, 'a', sizeof(text));
+            text[at] = 0x80;
+            assert_int_equal(bytes_is_utf8((struct bytes){text, size}), at == size);
+        }
+    }
+}
+
 static void test_character_length_is_that_of_the_first_character(void **state)
 {
     assert_int_equal(bytes_utf8_character(bytes_of_text("")), 0);
@@ -228,6 +240,7 @@ int main(void)
         cmocka_unit_test(test_bytes_are_equal_by_contents),
         cmocka_unit_test(test_well_formed_utf8_is_accepted),
         cmocka_unit_test(test_malformed_utf8_is_refused),
+        cmocka_unit_test(test_a_bad_byte_is_found_at_every_place_in_ascii),
         cmocka_unit_test(test_character_length_is_that_of_the_first_character),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
