@@ -34,8 +34,9 @@ struct post {
 
 /* gRPC's poller reads one ready connection in each pass. After a long turn, such as one with a slow
  * fsync, window updates and answers to pings wait at all dialled connections. They are read before
- * the next turn, so that no stream stalls or times out. */
-#define LONG_TURN_NS (5 * NS_PER_MS)
+ * the next turn, so that no stream stalls or times out. An ordinary turn of a busy node stays below
+ * this, even if it is preempted. */
+#define LONG_TURN_NS (25 * NS_PER_MS)
 #define PASSES_AFTER_LONG_TURN 32
 /* After a long turn, visits are refused for this many times its length. */
 #define REFUSAL_FACTOR 10
