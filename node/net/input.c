@@ -1,4 +1,4 @@
-/* Reads from a connection, once in an iteration, and keeps what its protocol leaves. */
+/* Reads from a connection, up to a limit in each iteration, and keeps what its protocol leaves. */
 #include "net/net_internal.h"
 
 #include "base/clock.h"
@@ -9,6 +9,7 @@
 
 /* At a time: in the reserve, while input waits, and while memory is short. */
 #define SMALL_READ_BYTES 4096
+#define FULL_RECORD_BYTES 16384 /* of TLS */
 /* A connection is costly for a while after input that took long, or that filled a read: the end of
  * a large request may follow. All costly ones share one slice of each iteration. */
 #define COSTLY_NS FAIR_TURN_NS
@@ -97,14 +98,19 @@ void net_extend_linger(struct net_connection *connection, uint32_t ms)
     connection->linger_end_ns = connection->loop->now_ns + ms * NS_PER_MS;
 }
 
-static void read_socket(struct net_connection *connection)
+static size_t read_limit(const struct net_connection *connection)
+{
+    if (connection->place == NET_RESERVED || connection->input.size > 0 ||
+        budget_is_short(connection->loop->port->memory)) {
+        return SMALL_READ_BYTES;
+    }
+    return connection->is_finishing ? NET_READ_BYTES_MAX : connection->protocol->read_bytes;
+}
+
+/* Returns how many bytes it has read. */
+static size_t read_some(struct net_connection *connection, size_t size)
 {
     struct net_loop *loop = connection->loop;
-    size_t size = connection->is_finishing ? NET_READ_BYTES_MAX : connection->protocol->read_bytes;
-    if (connection->place == NET_RESERVED || connection->input.size > 0 ||
-        budget_is_short(loop->port->memory)) {
-        size = SMALL_READ_BYTES;
-    }
     bool has_more = false;
     ssize_t count = receive(connection, loop->scratch, size, &has_more);
     if (count > 0 && connection->protocol == NULL) {
@@ -124,6 +130,23 @@ static void read_socket(struct net_connection *connection)
     }
     if (has_more && net_wants_input(connection) && list_is_empty(&connection->unread_link)) {
         list_push_back(&loop->unread, &connection->unread_link);
+    }
+    return count > 0 ? (size_t)count : 0;
+}
+
+/* OpenSSL writes each record by itself, so the rest of a client's burst often arrives while its
+ * first record is handled. In the next iteration, it would need a log commit of its own. Only a
+ * costly connection is read twice, because its time is shared out. */
+static void read_socket(struct net_connection *connection)
+{
+    const bool may_repeat =
+        connection->tls != NULL && connection->loop->now_ns < connection->costly_until_ns;
+    const size_t count = read_some(connection, read_limit(connection));
+    if (may_repeat && count > 0 && count % FULL_RECORD_BYTES == 0 && net_wants_input(connection)) {
+        const size_t limit = read_limit(connection);
+        if (count < limit) {
+            (void)read_some(connection, limit - count);
+        }
     }
 }
 

@@ -1,6 +1,8 @@
 /* What a protocol is offered: backpressure, the client's end, and upgrades. */
 #include "net_testing.h"
 
+#include <poll.h>
+
 static void allow(struct peer *peer, size_t credit)
 {
     ON_LOOP(peer, peer->credit = credit; net_resume(peer->net));
@@ -197,9 +199,50 @@ static void test_costly_connections_take_turns_by_owner(void **state)
     assert_in_range(slow_reads_before, 0, 1);
 }
 
+enum { RECORD_BYTES = 16384, LIMIT_BYTES = RECORD_BYTES + 5000 };
+static size_t taken_in_iteration;
+
+static void note_taken(struct net_task *task)
+{
+    taken_in_iteration = bench.peers[0].taken.size - LIMIT_BYTES;
+}
+
+/* The second record is written while the first is handled. */
+static size_t take_and_let_more_arrive(void *state, struct bytes bytes)
+{
+    static struct net_task after_iteration = {.run = note_taken};
+    struct peer *peer = state;
+    bench.frozen_ns += 10 * NS_PER_MS; /* so the connection is costly */
+    if (peer->taken.size == LIMIT_BYTES) {
+        struct bytes second = pattern(LIMIT_BYTES + RECORD_BYTES, RECORD_BYTES);
+        struct pollfd socket = {.fd = net_descriptor(peer->net), .events = POLLIN};
+        CHECK(send_some(peer, &second));
+        CHECK(poll(&socket, 1, PATIENCE_NS / NS_PER_MS) == 1);
+        net_post(net_loop_of(peer->net), &after_iteration);
+    }
+    return record_data(state, bytes);
+}
+
+static void test_the_rest_of_a_tls_burst_is_read_in_its_iteration_up_to_the_limit(void **state)
+{
+    bench.protocol.data = take_and_let_more_arrive;
+    bench.protocol.read_bytes = LIMIT_BYTES;
+    start_port();
+    struct peer *peer = connect_peer();
+    send_bytes(peer, pattern(0, LIMIT_BYTES));
+    AWAIT(peer->taken.size == LIMIT_BYTES);
+    ON_LOOP(peer, send_bytes(peer, pattern(LIMIT_BYTES, RECORD_BYTES)));
+    const struct bytes all = pattern(0, LIMIT_BYTES + 2 * RECORD_BYTES);
+    AWAIT(taken_in_iteration > 0 && bytes_equal(buf_bytes(&peer->taken), all));
+    assert_int_equal(taken_in_iteration, LIMIT_BYTES);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(
+            test_the_rest_of_a_tls_burst_is_read_in_its_iteration_up_to_the_limit, set_up_tls,
+            tear_down),
         PLAIN_AND_TLS(test_input_is_whole_and_in_order_whatever_its_pieces),
         PLAIN_AND_TLS(test_input_that_is_left_waits_for_resume),
         PLAIN_AND_TLS(test_a_paused_connection_holds_one_read_and_loses_nothing),
