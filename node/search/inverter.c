@@ -184,11 +184,15 @@ uint32_t inverter_count(const struct inverter *inverter)
     return inverter->document_count;
 }
 
-bool inverter_is_full(const struct inverter *inverter)
+static bool is_dictionary_full(const struct inverter *inverter)
 {
     return inverter->dictionary.count >= INVERTER_TERMS_MAX ||
-           inverter->dictionary.text_bytes >= INVERTER_TEXT_BYTES_MAX ||
-           inverter->posting_count >= INVERTER_POSTINGS_MAX;
+           inverter->dictionary.text_bytes >= INVERTER_TEXT_BYTES_MAX;
+}
+
+bool inverter_is_full(const struct inverter *inverter)
+{
+    return is_dictionary_full(inverter) || inverter->posting_count >= INVERTER_POSTINGS_MAX;
 }
 
 /* ---- posting lists ---- */
@@ -264,10 +268,9 @@ static int write_lists(struct inverter *inverter, struct postings_writer *out)
 
 int inverter_flush(struct inverter *inverter, struct postings_writer *out)
 {
-    const bool is_full = inverter_is_full(inverter);
     const int rc = write_lists(inverter, out);
     inverter->posting_count = inverter->document_count = 0;
-    if (is_full) {
+    if (is_dictionary_full(inverter)) {
         inverter_release(inverter);
     }
     return rc;

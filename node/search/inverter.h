@@ -8,7 +8,7 @@
 
 /* It is full with so many distinct terms, bytes of them, or postings. One document may exceed each.
  */
-#define INVERTER_TERMS_MAX (1u << 18)
+#define INVERTER_TERMS_MAX (1u << 19)
 #define INVERTER_TEXT_BYTES_MAX (4u << 20)
 #define INVERTER_POSTINGS_MAX (1u << 20)
 
@@ -26,7 +26,7 @@ int inverter_add(struct inverter *inverter, uint64_t ordinal, const struct conte
 uint32_t inverter_count(const struct inverter *inverter);
 bool inverter_is_full(const struct inverter *inverter);
 /* Calls postings_add() for each term, and forgets the documents. It keeps the words and their
- * stems, unless it is full. Errors: those of database.h. */
+ * stems, unless they are at their limit. Errors: those of database.h. */
 int inverter_flush(struct inverter *inverter, struct postings_writer *out);
 /* Frees what it has kept. It must have no documents. */
 void inverter_release(struct inverter *inverter);
