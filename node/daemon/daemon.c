@@ -791,6 +791,7 @@ static int find_failure(struct daemon *daemon, uint64_t now_ns, char *error, siz
 
 static int serve(struct daemon *daemon, int signals, char *error, size_t error_size)
 {
+    rpc_loop_set_long_turn(daemon->rpc_loop, daemon->config->raft.heartbeat_interval_ns / 2);
     rpc_loop_set_turn(daemon->rpc_loop, turn_node, daemon);
     daemon_begin_watch(daemon);
     for (;;) {

@@ -34,9 +34,8 @@ struct post {
 
 /* gRPC's poller reads one ready connection in each pass. After a long turn, such as one with a slow
  * fsync, window updates and answers to pings wait at all dialled connections. They are read before
- * the next turn, so that no stream stalls or times out. An ordinary turn of a busy node stays below
- * this, even if it is preempted. */
-#define LONG_TURN_NS (25 * NS_PER_MS)
+ * the next turn, so that no stream stalls or times out. */
+#define LONG_TURN_NS_MAX (25 * NS_PER_MS)
 #define PASSES_AFTER_LONG_TURN 32
 /* After a long turn, visits are refused for this many times its length. */
 #define REFUSAL_FACTOR 10
@@ -89,6 +88,7 @@ struct rpc_loop {
     bool is_turn_overdue; /* turn_ns had passed before the last turn; loop's thread */
     atomic_bool is_turn_wanted;
     atomic_uint_fast64_t wanted_ns; /* time of the request, if is_turn_wanted is set */
+    atomic_uint_fast64_t long_turn_ns;
     struct latency turn_delays;
     uint64_t turn_delay_ns; /* of the last turn; loop's thread */
     unsigned passes;        /* poller passes that are due before the next turn; loop's thread */
@@ -319,7 +319,7 @@ static void run_turn(struct rpc_loop *loop)
     loop->is_turn_overdue = next_ns <= now_ns;
     pthread_mutex_unlock(&loop->turn_lock);
     uint64_t took_ns = clock_monotonic_ns(clock_system()) - now_ns;
-    if (took_ns >= LONG_TURN_NS) {
+    if (took_ns >= atomic_load(&loop->long_turn_ns)) {
         loop->passes = PASSES_AFTER_LONG_TURN;
         rpc_loop_refuse_visits(loop, now_ns + REFUSAL_FACTOR * took_ns);
     }
@@ -471,6 +471,12 @@ void rpc_loop_refuse_visits(struct rpc_loop *loop, uint64_t until_ns)
     }
 }
 
+void rpc_loop_set_long_turn(struct rpc_loop *loop, uint64_t duration_ns)
+{
+    atomic_store(&loop->long_turn_ns,
+                 duration_ns < LONG_TURN_NS_MAX ? duration_ns : LONG_TURN_NS_MAX);
+}
+
 pid_t rpc_loop_thread_id(const struct rpc_loop *loop)
 {
     CHECK(current_loop == loop);
@@ -591,6 +597,7 @@ int rpc_loop_create(const char *name, struct rpc_loop **out)
     pthread_mutex_init(&loop->work_lock, NULL);
     pthread_mutex_init(&loop->turn_lock, NULL);
     loop->turn_ns = UINT64_MAX;
+    atomic_init(&loop->long_turn_ns, LONG_TURN_NS_MAX);
     loop->wake.fn = on_wake;
     bool is_open = open_queue(loop);
     CHECK(is_open);

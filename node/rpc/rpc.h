@@ -66,6 +66,9 @@ void rpc_loop_begin_visit(struct rpc_loop *loop);
 void rpc_loop_end_visit(struct rpc_loop *loop);
 /* Leaves all work to the loop's own thread until `until_ns`. Only in a turn. */
 void rpc_loop_refuse_visits(struct rpc_loop *loop, uint64_t until_ns);
+/* A turn is long from this duration on. The default and the maximum are 25 ms, which an ordinary
+ * turn of a busy node stays below even if it is preempted. */
+void rpc_loop_set_long_turn(struct rpc_loop *loop, uint64_t duration_ns);
 /* Returns the id of the loop's own thread, also to a visitor. Only in a turn. */
 pid_t rpc_loop_thread_id(const struct rpc_loop *loop);
 

@@ -254,9 +254,35 @@ static void test_a_loop_that_refuses_visits_takes_its_turns_itself(void **state)
     rpc_loop_set_turn(loop, NULL, NULL);
 }
 
+#define LONG_TURN_NS (2 * NS_PER_MS)
+
+static uint64_t take_one_long_turn(void *context)
+{
+    bool is_first = false;
+    CHANGE(is_first = turns == 0);
+    for (uint64_t end_ns = now_ns() + LONG_TURN_NS; is_first && now_ns() < end_ns;) {
+    }
+    return take_visited_turn(context);
+}
+
+static void test_a_long_turn_keeps_visitors_out_for_ten_times_its_length(void **state)
+{
+    const uint64_t begin_ns = now_ns();
+    turns = 0;
+    refuse_until_ns = 0;
+    rpc_loop_set_long_turn(loop, LONG_TURN_NS);
+    rpc_loop_set_turn(loop, take_one_long_turn, NULL);
+    AWAIT(turns > 0);
+    visit_until_let_in();
+    assert_true(now_ns() - begin_ns >= 10 * LONG_TURN_NS);
+    rpc_loop_set_turn(loop, NULL, NULL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(
+            test_a_long_turn_keeps_visitors_out_for_ten_times_its_length, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_function_that_posts_itself_starves_no_timer, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_posts_run_in_order, setup, teardown),
