@@ -183,11 +183,11 @@ static bool index_some(struct search *search)
         fail(search, rc);
     } else if (count == 0 && indexer->writer != NULL && indexer->reclaim.is_idle) {
         writer_release_unused(indexer->writer);
-        if (now() >= indexer->busy_ns + BUSY_NS) {
+        if (now() >= indexer->forget_ns) {
             writer_forget_words(indexer->writer);
         }
     } else if (count >= BUSY_MESSAGES) {
-        indexer->busy_ns = now();
+        indexer->forget_ns = now() + BUSY_NS;
     }
     atomic_fetch_add(&search->indexed_count, count);
     bool is_paused = !may_index || read_error != 0;

@@ -175,7 +175,9 @@ static void test_more_terms_than_the_inverter_holds_are_all_found(void **state)
     }
     s.matches_forms = true;
     assert_int_equal(count_hits(&s, "walks 100*"), 1);
-    assert_int_equal(count_hits(&s, "walks 5000*"), 1);
+    char at_limit[20];
+    snprintf(at_limit, sizeof(at_limit), "walks %x*", (0x10000 + INVERTER_TERMS_MAX) / 16);
+    assert_int_equal(count_hits(&s, at_limit), 1);
     searching_close(&s);
 }
 
