@@ -8,6 +8,7 @@ import functools
 import hashlib
 import pathlib
 import random
+import shutil
 import statistics
 import tempfile
 import threading
@@ -28,6 +29,8 @@ GROWTH_GOAL_MIB = 10 << 10
 GROWTH_MIB = 1 << 10
 QUICK_GROWTH_MIB = 40
 FILES_PER_MESSAGE = 10
+STORE_MIB = 3 << 10
+QUICK_STORE_MIB = 512
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -135,6 +138,9 @@ class Section(goals.Section):
         if program is None:
             say("s3: needs SeaweedFS (./do setup); left out")
             return document
+        needed_mib = max(QUICK_STORE_MIB if self.arguments.quick else STORE_MIB, self.growth_mib)
+        if shutil.disk_usage("/dev/shm").free < needed_mib << 20:
+            return {**document, "failures": [f"s3: needs {needed_mib:,} MiB free in /dev/shm"]}
         # On the nodes' disk, the writeback of its files would stall their logs, in whichever phase it happens.
         with (tempfile.TemporaryDirectory(dir="/dev/shm") as memory,
               seaweedfs.running(program, pathlib.Path(memory) / "seaweedfs") as store):
