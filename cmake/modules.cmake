@@ -26,7 +26,7 @@ set(RAFTOGRAM_TUNING_FLAGS "")
 if(NOT RAFTOGRAM_SANITIZE)
   # Symbols are bound at the start (hardening.cmake), so a call to a library needs no stub.
   list(APPEND RAFTOGRAM_TUNING_FLAGS -fno-plt)
-  # Intel's cores from Skylake to Comet Lake decode a jump anew each time if it crosses such a boundary.
+  # Intel's cores from Skylake to Comet Lake decode a jump anew each time if it crosses a 32-byte boundary.
   check_c_compiler_flag(-Wa,-mbranches-within-32B-boundaries HAS_BRANCH_ALIGNMENT)
   if(HAS_BRANCH_ALIGNMENT)
     list(APPEND RAFTOGRAM_TUNING_FLAGS -Wa,-mbranches-within-32B-boundaries)
