@@ -115,10 +115,17 @@ class Team:
             client.call(method, request)
 
     def mention(self) -> float:
-        """Returns the time of the send. Only mails from now on count."""
+        """Returns the time of the send. Only mails from now on count. Each mention has a new author, because an
+        author's share allows one such announcement a day."""
+        with contextlib.closing(self.service.client(self.admin)) as admin, \
+                contextlib.closing(self.service.client()) as stranger:
+            code = admin.call("CreateInvite", {"roles": ["admin"]}, ACCOUNTS)["code"]
+            request = {"code": code, "userId": f"author{secrets.token_hex(4)}", "password": secrets.token_urlsafe()}
+            token = stranger.call("Register", request, ACCOUNTS)["token"]
         self.relay.mails.clear()
-        began = time.monotonic()
-        self.call("SendMessage", {"channelId": CHANNEL, "text": "@channel lunch is here"})
+        with contextlib.closing(self.service.client(token)) as author:
+            began = time.monotonic()
+            author.call("SendMessage", {"channelId": CHANNEL, "text": "@channel lunch is here"})
         return began
 
     def await_everyone(self) -> None:
