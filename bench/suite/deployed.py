@@ -19,6 +19,7 @@ from zipf_text import ZipfText
 
 IN_FLIGHT = 256
 SECONDS_MIN = 5  # so that indexing and the stores' flushes compete with the sends
+CORE_TURNS = 3  # in a round of --core: a shared host's speed can halve between two loads of that length
 TEXT_MESSAGES = 400_000
 SETTLE_SECONDS_MAX = 120
 
