@@ -16,9 +16,6 @@
 #define INDEXER_PRIORITY 10
 #define INTERVAL_NS NS_PER_S     /* between commits, unless a search waits or the index lags */
 #define RETRY_NS (30 * NS_PER_S) /* before the next attempt, if failures repeat */
-/* After a batch of so many messages, a pause of up to this long keeps the words and their stems. */
-#define BUSY_MESSAGES 1024
-#define BUSY_NS (60 * NS_PER_S)
 
 static uint64_t now(void)
 {
@@ -183,11 +180,6 @@ static bool index_some(struct search *search)
         fail(search, rc);
     } else if (count == 0 && indexer->writer != NULL && indexer->reclaim.is_idle) {
         writer_release_unused(indexer->writer);
-        if (now() >= indexer->forget_ns) {
-            writer_forget_words(indexer->writer);
-        }
-    } else if (count >= BUSY_MESSAGES) {
-        indexer->forget_ns = now() + BUSY_NS;
     }
     atomic_fetch_add(&search->indexed_count, count);
     bool is_paused = !may_index || read_error != 0;

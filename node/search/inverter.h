@@ -8,7 +8,7 @@
 
 /* It is full with so many distinct terms, bytes of them, or postings. One document may exceed each.
  */
-#define INVERTER_TERMS_MAX (1u << 19)
+#define INVERTER_TERMS_MAX (1u << 18)
 #define INVERTER_TEXT_BYTES_MAX (4u << 20)
 #define INVERTER_POSTINGS_MAX (1u << 20)
 

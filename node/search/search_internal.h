@@ -17,7 +17,6 @@
 struct indexer {
     struct writer *writer; /* NULL: there is no index */
     struct reclaim reclaim;
-    uint64_t forget_ns;    /* the recent words are kept until then */
     uint64_t retry_ns;     /* no index is created before */
     uint64_t failed_ns;    /* when the last one failed; 0: none has */
     uint64_t needed_bytes; /* what the last index had, if it was discarded for its space */

@@ -148,13 +148,9 @@ int writer_commit(struct writer *writer, const uint8_t cluster_id[CLUSTER_ID_BYT
     return rc == 0 ? database_run(writer->database, "COMMIT") : rc;
 }
 
-void writer_forget_words(struct writer *writer)
-{
-    inverter_release(writer->inverter);
-}
-
 void writer_release_unused(struct writer *writer)
 {
+    inverter_release(writer->inverter);
     writer->has_freed_pages = writer->has_freed_pages && !database_checkpoint(writer->database);
 }
 

@@ -33,9 +33,8 @@ int writer_begin(struct writer *writer);
 int writer_add(struct writer *writer, uint64_t ordinal, const struct content *content);
 int writer_set_cursor(struct writer *writer, uint64_t ordinal, struct bytes id, uint64_t sequence);
 int writer_commit(struct writer *writer, const uint8_t cluster_id[CLUSTER_ID_BYTES]);
-/* Frees the recent words, which are kept to save stemming them again. Not in a transaction. */
-void writer_forget_words(struct writer *writer);
-/* Returns the space of removed shards. Not in a transaction. */
+/* Returns the space of removed shards, and forgets the recent words, which are kept to save
+ * stemming them again. Not in a transaction. */
 void writer_release_unused(struct writer *writer);
 
 /* ---- reclaiming space ---- */
