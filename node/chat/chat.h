@@ -28,7 +28,7 @@
 #define CHAT_GENERATION_AGES_MAX 30
 /* Under load a larger generation costs less for each message, but the log's syncs wait for all of
  * it. Two that are due by size begin between _MIN and _MAX apart, unless there is so much to write.
- */
+ * Records lengthen that rest (flush.c). */
 #define CHAT_GENERATION_REST_NS_MIN (UINT64_C(25000000))
 #define CHAT_GENERATION_REST_NS_MAX (UINT64_C(75000000))
 #define CHAT_GENERATION_BYTES_MAX (8u << 20)

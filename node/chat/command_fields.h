@@ -36,6 +36,12 @@ static inline bool command_is_text(struct bytes text, size_t size_max)
     /* Most ids are a few ASCII characters, for which one pass is enough. */
     const uint8_t *bytes = text.data;
     size_t plain = 0;
+    for (; plain + sizeof(uint64_t) <= text.size; plain += sizeof(uint64_t)) {
+        const uint64_t word = load_u64(bytes + plain);
+        if (((word | (word - 0x0101010101010101u)) & 0x8080808080808080u) != 0) {
+            break; /* one of the eight is NUL or not ASCII */
+        }
+    }
     while (plain < text.size && bytes[plain] != 0 && bytes[plain] < 0x80) {
         plain++;
     }

@@ -131,16 +131,16 @@ size_t command_options_put(const struct command *command, uint8_t out[COMMAND_OP
     return size;
 }
 
-/* Every message passes here on each node. Unrolled, the loop compares with constants. */
+/* Every message passes here on each node. The numbers form two runs without gaps, so a row's place
+ * follows from its distance to the first or the last one. */
 static const struct command_option *find(uint64_t number)
 {
-#pragma GCC unroll 64
-    for (size_t i = 0; i < COMMAND_OPTIONS_MAX; i++) {
-        if (command_options[i].number == number) {
-            return &command_options[i];
-        }
+    const size_t last = COMMAND_OPTIONS_MAX - 1;
+    uint64_t at = number - 1;
+    if (at > last || command_options[at].number != number) {
+        at = last - (command_options[last].number - number);
     }
-    return NULL;
+    return at <= last && command_options[at].number == number ? &command_options[at] : NULL;
 }
 
 static bool is_allowed(const struct command_option *option, unsigned kind, bool is_in_batch,

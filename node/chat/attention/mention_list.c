@@ -26,6 +26,11 @@ bool mention_list_next(struct bytes *list, struct mention_entry *out)
         return false;
     }
     const uint8_t *data = list->data;
+    if (data[0] <= 1) { /* most messages mention nobody */
+        *out = (struct mention_entry){.is_decided = data[0] != 0, .ids = {data + 1, 0}};
+        *list = (struct bytes){data + 1, list->size - 1};
+        return true;
+    }
     const bool is_here = data[0] == HERE_MARK && list->size > 1;
     const uint8_t head = data[is_here];
     const bool is_everyone = head != 0 && head % 2 == 0;

@@ -16,7 +16,8 @@ static_assert(CONVERSATION_TOPIC_BYTES_MAX +
 bool conversation_may_be_private(struct bytes id)
 {
     const char *text = id.data;
-    if (id.size != PRIVATE_ID_BYTES || !bytes_has_prefix(id, bytes_of_text(PRIVATE_ID_PREFIX))) {
+    if (id.size != PRIVATE_ID_BYTES ||
+        memcmp(text, PRIVATE_ID_PREFIX, strlen(PRIVATE_ID_PREFIX)) != 0) {
         return false;
     }
     /* Without a branch for each digit, whose outcome no CPU could predict. */

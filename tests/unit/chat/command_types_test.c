@@ -207,6 +207,20 @@ static void test_an_option_decodes_up_to_its_maximum_and_only_for_its_kinds(void
     assert_int_equal(take_option(COMMAND_KV_SET, 257, 1, &command, &format), ERR_CORRUPT);
 }
 
+static void test_every_byte_of_an_id_is_checked(void **state)
+{
+    uint8_t id[27];
+    for (size_t at = 0; at < sizeof(id); at++) {
+        for (unsigned byte = 0; byte <= UINT8_MAX; byte++) {
+            memset(id, 'a', sizeof(id));
+            id[at] = (uint8_t)byte;
+            assert_int_equal(command_is_text((struct bytes){id, sizeof(id)}, sizeof(id)),
+                             byte != 0 && byte < 0x80);
+        }
+    }
+    assert_true(command_is_text(bytes_of_text("channel-of-Søren-and-张伟"), COMMAND_ID_BYTES_MAX));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -218,6 +232,7 @@ int main(void)
         cmocka_unit_test(test_the_manual_lists_every_kind_with_its_format),
         cmocka_unit_test(test_options_are_in_order_and_fit_their_members),
         cmocka_unit_test(test_an_option_decodes_up_to_its_maximum_and_only_for_its_kinds),
+        cmocka_unit_test(test_every_byte_of_an_id_is_checked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
