@@ -501,7 +501,7 @@ void call_start(struct grpc_frontend *frontend, struct h2_call *stream,
     memcpy(call->address, client.address, sizeof(call->address));
     call->caller.address = call->address;
     call->caller.is_private = forwarded_is_private(&client);
-    if (call_is_open(call) || !dispatch_wants_login(frontend->dispatch)) {
+    if (call_is_open(call) || !dispatch_wants_login(frontend->dispatch) || caller_recall(call)) {
         begin(call);
     } else {
         call_ref(call);

@@ -1,5 +1,6 @@
 /* Who calls: the credential of a call is verified before its request is read. */
 #include "base/pool.h"
+#include "dispatch/login/last_token.h"
 #include "dispatch/login/login.h"
 #include "forwarded.h"
 #include "grpc_internal.h"
@@ -47,7 +48,7 @@ void caller_find(struct call *call,
     }
     const struct tls_client *client = h2_call_client(call->stream);
     const struct dispatch_credential credential = {
-        .authorization = h2_call_metadata(call->stream, "authorization"),
+        .authorization = h2_call_authorization(call->stream),
         .certificate = client != NULL ? client->name : "",
         .certificate_expires_ms = client != NULL ? client->expires_ms : 0,
         .address = call->caller.address,
@@ -72,6 +73,33 @@ struct connection_seat {
     uint32_t calls; /* open ones of this turn */
 };
 
+/* The luggage of a connection. */
+struct connection_state {
+    struct connection_seat seat;
+    struct last_token token;
+};
+
+/* Returns NULL without memory. */
+static struct connection_state *state_of(const struct call *call)
+{
+    void **luggage = h2_call_luggage(call->stream);
+    if (*luggage == NULL) {
+        *luggage = calloc(1, sizeof(struct connection_state));
+    }
+    return *luggage;
+}
+
+bool caller_recall(struct call *call)
+{
+    struct connection_state *state = state_of(call);
+    if (state != NULL) {
+        call->caller.principal =
+            last_token_login(&state->token, call->frontend->dispatch,
+                             h2_call_authorization(call->stream), call->caller.is_private);
+    }
+    return call->caller.principal != NULL;
+}
+
 static bool is_from_proxy(const struct call *call)
 {
     struct forwarded unused;
@@ -86,15 +114,12 @@ bool caller_take_seat(struct call *call, struct dispatch_status *status)
     if (is_probe || !dispatch_counts_connections(dispatch)) {
         return true;
     }
-    void **luggage = h2_call_luggage(call->stream);
-    if (*luggage == NULL) {
-        *luggage = calloc(1, sizeof(struct connection_seat));
-    }
-    if (*luggage == NULL) {
+    struct connection_state *state = state_of(call);
+    if (state == NULL) {
         dispatch_status_set(status, DISPATCH_RESOURCE_EXHAUSTED, "OVERLOADED", "out of memory");
         return false;
     }
-    struct connection_seat *own = *luggage;
+    struct connection_seat *own = &state->seat;
     const struct client *before = own->seat.client;
     if (!dispatch_take_seat(dispatch, &call->caller, &own->seat, status)) {
         return false;
@@ -119,10 +144,11 @@ void caller_end_call(struct call *call)
     }
 }
 
-void caller_leave_seat(void *context, void *seat)
+void caller_leave_seat(void *context, void *luggage)
 {
     const struct grpc_frontend *frontend = context;
-    struct connection_seat *own = seat;
-    dispatch_leave_seat(frontend->dispatch, &own->seat);
-    free(own);
+    struct connection_state *state = luggage;
+    dispatch_leave_seat(frontend->dispatch, &state->seat.seat);
+    last_token_finish(&state->token);
+    free(state);
 }

@@ -120,6 +120,8 @@ static inline bool call_is_open(const struct call *call)
 
 /* ---- caller.c: server's thread ---- */
 
+/* Sets call->caller if its token is known to be valid. False: caller_find() has to decide. */
+bool caller_recall(struct call *call);
 /* Finds out who calls: sets call->caller, and calls `found` once, with a status that is OK or says
  * why the caller is refused. The call must live until then. */
 void caller_find(struct call *call,
@@ -128,8 +130,8 @@ void caller_find(struct call *call,
 bool caller_take_seat(struct call *call, struct dispatch_status *status);
 /* The end of a call. An idle connection of a proxy counts for no client. */
 void caller_end_call(struct call *call);
-/* The end of a connection that has been counted. `context` is the frontend. */
-void caller_leave_seat(void *context, void *seat);
+/* The end of a connection that has luggage. `context` is the frontend. */
+void caller_leave_seat(void *context, void *luggage);
 
 /* ---- call.c ---- */
 

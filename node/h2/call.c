@@ -597,6 +597,13 @@ struct bytes h2_call_next_metadata(const struct h2_call *call, const char *key, 
     return (struct bytes){NULL, 0};
 }
 
+struct bytes h2_call_authorization(const struct h2_call *call)
+{
+    return call->authorization_size > 0
+               ? (struct bytes){call->authorization, call->authorization_size}
+               : h2_call_metadata(call, "authorization");
+}
+
 struct bytes h2_call_metadata(const struct h2_call *call, const char *key)
 {
     size_t at = 0;

@@ -153,6 +153,8 @@ uint64_t h2_call_deadline_ns(const struct h2_call *call);
 struct bytes h2_call_metadata(const struct h2_call *call, const char *key);
 /* Returns each value of `key` in turn, and then data NULL. `*at` begins as 0. */
 struct bytes h2_call_next_metadata(const struct h2_call *call, const char *key, size_t *at);
+/* The first authorization header, which those two may not find. */
+struct bytes h2_call_authorization(const struct h2_call *call);
 /* True if its connection is encrypted. Server's thread. */
 bool h2_call_is_encrypted(const struct h2_call *call);
 /* What the certificate of its connection says of the client; NULL: there is none. Valid while the

@@ -139,7 +139,11 @@ struct h2_call {
     enum h2_encoding encoding;
     size_t header_bytes;
     char *path;
-    struct buf metadata; /* repeated: key, NUL, u32 size, value */
+    /* The first authorization header, if it fits. Most calls have no other metadata. */
+    uint8_t authorization[64];
+    uint8_t authorization_size;
+    bool has_authorization;
+    struct buf metadata; /* the others; repeated: key, NUL, u32 size, value */
     uint64_t begin_ns;   /* when the wait for a message began */
     uint64_t deadline_ns;
     /* Request bytes: an incomplete message, and bytes that arrived while no receive was

@@ -73,7 +73,7 @@ static void take_timeout(struct h2_call *call, struct bytes value)
 static void keep_metadata(struct h2_call *call, const uint8_t *name, size_t name_size,
                           struct bytes value)
 {
-    /* At once, so that a call with only a token allocates once. */
+    /* At once, so that a call with only a JWT allocates once. */
     uint8_t *at = buf_extend(&call->metadata, name_size + 1 + sizeof(uint32_t) + value.size);
     if (at != NULL) {
         memcpy(at, name, name_size);
@@ -81,6 +81,18 @@ static void keep_metadata(struct h2_call *call, const uint8_t *name, size_t name
         store_u32(at + name_size + 1, (uint32_t)value.size);
         memcpy(at + name_size + 1 + sizeof(uint32_t), value.data, value.size);
     }
+}
+
+static void take_authorization(struct h2_call *call, const uint8_t *name, size_t name_size,
+                               struct bytes value)
+{
+    if (call->has_authorization || value.size == 0 || value.size > sizeof(call->authorization)) {
+        keep_metadata(call, name, name_size, value);
+    } else {
+        memcpy(call->authorization, value.data, value.size);
+        call->authorization_size = (uint8_t)value.size;
+    }
+    call->has_authorization = true;
 }
 
 static void take_header(struct h2_call *call, const uint8_t *name, size_t name_size,
@@ -98,6 +110,8 @@ static void take_header(struct h2_call *call, const uint8_t *name, size_t name_s
         take_timeout(call, value);
     } else if (is_name(name, name_size, "grpc-encoding")) {
         call->encoding = h2_parse_encoding(value);
+    } else if (is_name(name, name_size, "authorization")) {
+        take_authorization(call, name, name_size, value);
     } else if (name_size > 0 && name[0] != ':' && !begins_with(name, name_size, "grpc-") &&
                !is_name(name, name_size, "te") && !is_name(name, name_size, "user-agent")) {
         keep_metadata(call, name, name_size, value);

@@ -76,7 +76,7 @@ ONLY_HEADERS = {
                       "node/chat/records/checker.h", "node/chat/records/record_types.h"},
     ("peer", "raft"): {"node/raft/raft.h"},
     ("frontend_grpc", "dispatch"): {"node/dispatch/dispatch.h", "node/dispatch/frontend.h",
-                                    "node/dispatch/login/login.h"},
+                                    "node/dispatch/login/login.h", "node/dispatch/login/last_token.h"},
     ("frontend_common", "dispatch"): {"node/dispatch/dispatch.h", "node/dispatch/frontend.h",
                                       "node/dispatch/login/login.h", "node/dispatch/login/sign_on.h",
                                       "node/dispatch/jobs.h"},
