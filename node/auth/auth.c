@@ -22,6 +22,7 @@ struct auth {
     struct auth_rules *rules;
     uint64_t generation;
     atomic_bool is_on; /* as the rules' is_required */
+    atomic_bool has_accounts;
     /* What was looked at last, and how it looked. One thread at a time. */
     char keys_dir[AUTH_PATH_BYTES_MAX + 1];
     char files[WATCHED_FILES][AUTH_PATH_BYTES_MAX + 1];
@@ -264,6 +265,7 @@ void auth_commit(struct auth *auth, struct auth_rules *rules)
     }
     rules->generation = ++auth->generation;
     auth->rules = rules;
+    atomic_store(&auth->has_accounts, auth_accounts_of(rules)->is_enabled);
     atomic_store(&auth->is_on, rules->is_required);
     pthread_mutex_unlock(&auth->lock);
     auth_release(before);
@@ -343,6 +345,11 @@ void auth_close(struct auth *auth)
 bool auth_is_on(const struct auth *auth)
 {
     return atomic_load_explicit(&auth->is_on, memory_order_relaxed);
+}
+
+bool auth_has_accounts(const struct auth *auth)
+{
+    return atomic_load(&auth->has_accounts);
 }
 
 struct auth_rules *auth_acquire(struct auth *auth)

@@ -67,6 +67,8 @@ void auth_close(struct auth *auth);
 
 /* False with mode off, as auth_is_required() of the current rules, but at no cost. */
 bool auth_is_on(const struct auth *auth);
+/* Likewise, whether the current rules enable accounts. */
+bool auth_has_accounts(const struct auth *auth);
 /* The current rules, for auth_release(). */
 struct auth_rules *auth_acquire(struct auth *auth);
 /* Accepts NULL. */

@@ -42,7 +42,7 @@ static void keep_items(struct work *work)
 static void end_in_chain(struct work *work)
 {
     struct dispatch_call *call = work->call;
-    work->is_denied = !access_allow_call(work->dispatch, call, (struct bytes){0}, 0,
+    work->is_denied = !access_allow_call(work->dispatch, NULL, call, (struct bytes){0}, 0,
                                          work->request.outcome == NODE_FORBIDDEN, true);
     work->has_item = call->status.has_item;
     work->item = call->status.item;
@@ -64,6 +64,7 @@ static void on_caught_up(struct catch_up *catch_up, const struct dispatch_status
  * the result stands. */
 static bool try_again(struct work *work)
 {
+    work_end_admission(work);
     work->catch_up.done = on_caught_up;
     return ++work->tries < TRIES_MAX && catch_up_await(work->dispatch, &work->catch_up);
 }
@@ -245,7 +246,7 @@ static void try_call(struct work *work)
     work->request.deadline_ns = call->deadline_ns;
     work->request.may_forward = call->may_forward;
     work->request.done = request_done;
-    if (!work_identify_caller(work)) {
+    if (!work_begin_admission(work)) {
         return;
     }
     if (is_first && !has_room(work)) {
@@ -260,14 +261,18 @@ static void try_call(struct work *work)
         return;
     }
     work->is_admitted = true;
+    const bool is_next_slice = call->is_continued && work->request.kind == NODE_REQUEST_READ;
+    if (!work->is_local && work->start == NULL && !is_next_slice) {
+        work_submit(work);
+        return;
+    }
+    work_end_admission(work);
     if (work->is_local) {
         handler->applied(work);
     } else if (work->start != NULL) {
         work->start(work);
-    } else if (call->is_continued && work->request.kind == NODE_REQUEST_READ) {
-        read_later(work);
     } else {
-        work_submit(work);
+        read_later(work);
     }
 }
 

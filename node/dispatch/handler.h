@@ -65,6 +65,9 @@ struct work {
     struct dispatch *dispatch;
     struct dispatch_call *call;
     struct client *client; /* whose call is counted; may be NULL */
+    /* The rules that have just verified the caller, so that steps 2 and 3 need not do it again.
+     * NULL before the call waits for anything: the caller's account may change meanwhile. */
+    struct auth_rules *admission_rules;
     struct allowance_charge charge;
     struct buf caller;  /* of a command that may be forwarded; then its admin event */
     struct buf command; /* the encoded command or scratch memory of a read, then result items */
@@ -218,6 +221,8 @@ void dispatch_submit_in_chain(struct dispatch *dispatch, struct dispatch_call *c
                               struct node_chain *chain, uint64_t *as_of);
 /* Replaces the call's principal with the current one. False: the call has been ended. */
 bool work_identify_caller(struct work *work);
+/* access_is_granted() for the work's caller and a permission on the cluster. */
+bool work_is_granted(const struct work *work, enum auth_right right);
 void work_finish_denied(struct work *work);
 /* Names the caller in the command's guard, as the owner of files. */
 void work_name_sender(const struct work *work, struct command *command);

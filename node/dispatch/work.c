@@ -73,6 +73,7 @@ void dispatch_finish_work(struct work *work, const ProtobufCMessage *response)
     if (reserved.bytes > 0) {
         budget_release(memory, &reserved);
     }
+    work_end_admission(work);
     principal_drop(principal);
     protobuf_c_message_free_unpacked(request, NULL);
     work_keep(work, NULL, NULL);

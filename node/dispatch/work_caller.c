@@ -33,8 +33,9 @@ static struct bytes key_of_command(const struct work *work)
 bool work_is_permitted(struct work *work, bool is_final)
 {
     return !access_is_on(work->dispatch) ||
-           access_allow_call(work->dispatch, work->call, key_of_command(work), work->further_right,
-                             work->is_stranger, is_final);
+           access_allow_call(work->dispatch, work->admission_rules, work->call,
+                             key_of_command(work), work->further_right, work->is_stranger,
+                             is_final);
 }
 
 void work_finish_denied(struct work *work)
@@ -45,14 +46,41 @@ void work_finish_denied(struct work *work)
     dispatch_finish_work(work, NULL);
 }
 
-bool work_identify_caller(struct work *work)
+static bool identify_caller(struct work *work, struct auth_rules **rules)
 {
-    work->is_denied = !access_begin_call(work->dispatch, work->call);
+    work_end_admission(work);
+    work->is_denied = !access_begin_call(work->dispatch, work->call, rules);
     if (work->is_denied) {
         dispatch_finish_work(work, NULL);
         return false;
     }
     return true;
+}
+
+bool work_identify_caller(struct work *work)
+{
+    return identify_caller(work, NULL);
+}
+
+bool work_begin_admission(struct work *work)
+{
+    return identify_caller(work, &work->admission_rules);
+}
+
+void work_end_admission(struct work *work)
+{
+    auth_release(work->admission_rules);
+    work->admission_rules = NULL;
+}
+
+bool work_is_granted(const struct work *work, enum auth_right right)
+{
+    const struct dispatch_caller *caller = &work->call->caller;
+    if (work->admission_rules == NULL) {
+        return access_is_granted(work->dispatch, caller, right, (struct bytes){0});
+    }
+    return auth_authorize(work->admission_rules, caller->principal, right, (struct bytes){0}) ==
+           AUTH_ALLOWED;
 }
 
 bool work_confirm_caller(struct work *work)
@@ -147,6 +175,7 @@ void work_submit(struct work *work)
     } else if (!charge_caller(work)) {
         return;
     }
+    work_end_admission(work);
     int rc = node_submit(work->dispatch->node, &work->request);
     if (rc != 0) {
         work->request.outcome = rc == ERR_CLOSED ? NODE_DRAINING : NODE_OVERLOADED;

@@ -19,13 +19,7 @@ bool access_is_on(const struct dispatch *dispatch)
 
 bool dispatch_has_accounts(const struct dispatch *dispatch)
 {
-    if (!access_is_on(dispatch)) {
-        return false;
-    }
-    struct auth_rules *rules = auth_acquire(dispatch->options.auth);
-    bool is_enabled = auth_accounts_of(rules)->is_enabled;
-    auth_release(rules);
-    return is_enabled;
+    return access_is_on(dispatch) && auth_has_accounts(dispatch->options.auth);
 }
 
 void access_keep_caller(struct kept_caller *kept, const struct dispatch_caller *caller)
@@ -182,7 +176,8 @@ bool access_begin(struct dispatch *dispatch, const struct dispatch_caller *calle
     return is_known;
 }
 
-bool access_begin_call(struct dispatch *dispatch, struct dispatch_call *call)
+bool access_begin_call(struct dispatch *dispatch, struct dispatch_call *call,
+                       struct auth_rules **rules)
 {
     struct question question = {dispatch, &call->caller, call->method, &call->status,
                                 NULL,     NULL,          false,        false};
@@ -195,6 +190,10 @@ bool access_begin_call(struct dispatch *dispatch, struct dispatch_call *call)
         current == NULL || call->method->names_others || name_persons(call->request, current);
     if (!is_named) {
         dispatch_status_of_error(ERR_NOMEM, &call->status);
+    }
+    if (rules != NULL && current != NULL && !current->standing.is_restricted) {
+        *rules = question.rules;
+        question.rules = NULL;
     }
     question.principal = call->caller.principal;
     call->caller.principal = current;
@@ -353,16 +352,28 @@ bool access_allow(struct dispatch *dispatch, const struct dispatch_caller *calle
     return is_allowed;
 }
 
-bool access_allow_call(struct dispatch *dispatch, struct dispatch_call *call, struct bytes key,
-                       uint32_t further_right, bool is_public, bool is_final)
+static bool decide_call(const struct question *question, const struct dispatch_call *call,
+                        struct bytes key, uint32_t further_right)
+{
+    return decide_request(question, call->request, key) &&
+           decide_right(question, further_right, key) && decide_guest(question);
+}
+
+bool access_allow_call(struct dispatch *dispatch, struct auth_rules *rules,
+                       struct dispatch_call *call, struct bytes key, uint32_t further_right,
+                       bool is_public, bool is_final)
 {
     struct question question = {dispatch, &call->caller, call->method, &call->status,
                                 NULL,     NULL,          !is_final,    is_public};
-    bool is_allowed = call->method->is_open ||
-                      (open_question(&question) &&
-                       (question.rules == NULL ||
-                        (decide_request(&question, call->request, key) &&
-                         decide_right(&question, further_right, key) && decide_guest(&question))));
+    if (rules != NULL) {
+        question.rules = rules;
+        question.principal = call->caller.principal;
+        return decide_call(&question, call, key, further_right);
+    }
+    bool is_allowed =
+        call->method->is_open ||
+        (open_question(&question) &&
+         (question.rules == NULL || decide_call(&question, call, key, further_right)));
     close_question(&question);
     return is_allowed;
 }

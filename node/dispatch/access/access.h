@@ -38,13 +38,16 @@ bool access_allow(struct dispatch *dispatch, const struct dispatch_caller *calle
                   struct bytes key, struct dispatch_status *status);
 
 /* access_begin() for a unary call, whose principal it replaces by the current one. An open method
- * has none. */
-bool access_begin_call(struct dispatch *dispatch, struct dispatch_call *call);
+ * has none. `rules` may be NULL. If the principal is unrestricted, it gets the rules that have
+ * verified it, for auth_release(). */
+bool access_begin_call(struct dispatch *dispatch, struct dispatch_call *call,
+                       struct auth_rules **rules);
 /* access_allow() for a unary call. `further_right` is one on the cluster, or 0. With `is_public`,
- * nothing is deferred. Unless `is_final`,
- * a denial is not recorded. */
-bool access_allow_call(struct dispatch *dispatch, struct dispatch_call *call, struct bytes key,
-                       uint32_t further_right, bool is_public, bool is_final);
+ * nothing is deferred. Unless `is_final`, a denial is not recorded. `rules` are those from
+ * access_begin_call(), or NULL to verify the caller again. */
+bool access_allow_call(struct dispatch *dispatch, struct auth_rules *rules,
+                       struct dispatch_call *call, struct bytes key, uint32_t further_right,
+                       bool is_public, bool is_final);
 /* True if the caller's roles are in the log, so that this node may not know all of them yet. */
 bool access_may_lag(const struct dispatch_caller *caller);
 

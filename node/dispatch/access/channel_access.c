@@ -67,8 +67,7 @@ bool channel_access_allows_creator(const struct work *work, struct bytes id,
 
 bool channel_access_manages_private(const struct work *work)
 {
-    return access_is_granted(work->dispatch, &work->call->caller, AUTH_PRIVATE_MANAGE,
-                             (struct bytes){0});
+    return work_is_granted(work, AUTH_PRIVATE_MANAGE);
 }
 
 /* ---- one channel ---- */

@@ -71,15 +71,23 @@ static bool may_be_public(const struct work *work, const struct command *command
             is_public(work->dispatch->chat, command->channel_id));
 }
 
+static uint32_t find_grants(const struct work *work, struct access_view *view, struct bytes id)
+{
+    if (work->admission_rules != NULL) {
+        return channel_access_grants(work->admission_rules, work->call->caller.principal, id);
+    }
+    if (view->rules == NULL) {
+        (void)access_open_view(work->dispatch, &work->call->caller, AUTH_READ, view);
+    }
+    return channel_access_describe(view, id).grants;
+}
+
 static struct claims gather(struct work *work, struct access_view *view,
                             const struct command *command)
 {
     struct principal *caller = work->call->caller.principal;
     struct chat *chat = work->dispatch->chat;
-    if (view->rules == NULL) {
-        (void)access_open_view(work->dispatch, &work->call->caller, AUTH_READ, view);
-    }
-    struct claims claims = {.grants = channel_access_describe(view, command->channel_id).grants};
+    struct claims claims = {.grants = find_grants(work, view, command->channel_id)};
     if (!may_be_private(work, command->channel_id)) {
         return claims;
     }

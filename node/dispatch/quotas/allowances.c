@@ -200,9 +200,7 @@ static bool is_outcome_unknown(const struct work *work)
 
 bool allowance_applies(const struct work *work)
 {
-    const struct dispatch_caller *caller = &work->call->caller;
-    return caller->principal != NULL &&
-           !access_is_granted(work->dispatch, caller, AUTH_USERS, (struct bytes){0}) &&
+    return work->call->caller.principal != NULL && !work_is_granted(work, AUTH_USERS) &&
            !channel_access_manages_private(work);
 }
 

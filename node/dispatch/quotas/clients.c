@@ -116,6 +116,12 @@ bool clients_is_caller(const struct client *client, const struct dispatch_caller
                               memcmp(key, client->key, client->key_size) == 0);
 }
 
+/* Time matters only to the rate of requests. */
+static uint64_t read_clock(const struct clients *clients)
+{
+    return clients->requests_per_second > 0 ? clock_monotonic_ns(clock_system()) : 0;
+}
+
 /* Time after which a client without calls may make a whole burst. */
 static uint64_t refill_ns(const struct clients *clients)
 {
@@ -231,7 +237,7 @@ bool clients_enter(struct clients *clients, const struct dispatch_caller *caller
                         : !clients->is_counting) {
         return true;
     }
-    uint64_t now_ns = clock_monotonic_ns(clock_system());
+    uint64_t now_ns = read_clock(clients);
     pthread_mutex_lock(&clients->lock);
     struct client *client = find_or_add(clients, caller, now_ns);
     bool has_room = client != NULL &&
@@ -270,7 +276,7 @@ void clients_leave(struct clients *clients, struct client *client, enum client_s
     if (client == NULL) {
         return;
     }
-    uint64_t now_ns = clock_monotonic_ns(clock_system());
+    uint64_t now_ns = read_clock(clients);
     pthread_mutex_lock(&clients->lock);
     CHECK(client->counts[share] > 0);
     client->counts[share]--;
@@ -284,7 +290,7 @@ bool clients_request(struct clients *clients, const struct dispatch_caller *call
     if (clients->requests_per_second == 0) {
         return true;
     }
-    uint64_t now_ns = clock_monotonic_ns(clock_system());
+    uint64_t now_ns = read_clock(clients);
     pthread_mutex_lock(&clients->lock);
     struct client *client = find_or_add(clients, caller, now_ns);
     bool is_allowed = client != NULL && take_request(clients, client, now_ns);
@@ -307,5 +313,5 @@ bool clients_may_request(struct clients *clients, const struct dispatch_caller *
     HASH_FIND(by_key, clients->table, key, size, client);
     struct client copy = client != NULL ? *client : (struct client){0};
     pthread_mutex_unlock(&clients->lock);
-    return client == NULL || take_request(clients, &copy, clock_monotonic_ns(clock_system()));
+    return client == NULL || take_request(clients, &copy, read_clock(clients));
 }
