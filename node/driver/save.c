@@ -11,6 +11,9 @@ static void note_commit(struct node *node, int rc, uint64_t took_ns)
     }
     uint64_t now_ns = clock_monotonic_ns(node->options.clock);
     node->saves.last_took_ns = took_ns;
+    if (took_ns > node->options.heartbeat_interval_ns) {
+        node->saves.stalling_until_ns = now_ns + NODE_AFTER_STALL_NS;
+    }
     node->saves.mark_ns = now_ns + NODE_MARK_NS + NODE_MARK_SYNCS * took_ns;
     struct wal_stats stats;
     wal_get_stats(node->wal, &stats);
@@ -129,7 +132,8 @@ static bool is_worth_a_thread(const struct node *node)
 {
     int64_t entries = (int64_t)(wal_last_index(node->wal) - wal_durable_index(node->wal));
     return entries > NODE_OWN_ENTRIES_MAX || node->saves.last_took_ns > patience_ns(node) ||
-           node->now_ns < node->saves.heavy_until_ns || wal_is_spare_busy(node->wal);
+           node->now_ns < node->saves.heavy_until_ns ||
+           node->now_ns < node->saves.stalling_until_ns || wal_is_spare_busy(node->wal);
 }
 
 static void commit(struct node *node, bool may_go_on)

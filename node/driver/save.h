@@ -18,12 +18,16 @@
  * and a small sync waits as long as a large one. */
 #define NODE_HEAVY_BYTES (32u << 10)
 #define NODE_HEAVY_NS (2 * NS_PER_S)
+/* Or one took over a heartbeat interval, not longer ago than this. A disk that has stalled tends to
+ * stall again, which would stop heartbeats and reads. */
+#define NODE_AFTER_STALL_NS (60 * NS_PER_S)
 
 enum node_write { NODE_WRITE_COMMIT, NODE_WRITE_MARK, NODE_WRITE_CUT, NODE_WRITE_SPARE };
 
 struct node_saves {
     enum node_write writing; /* what is under way, if wal_is_writing() */
     uint64_t heavy_until_ns;
+    uint64_t stalling_until_ns;
     uint64_t durable_seq; /* the last save that is durable; raft_effects.save_seq */
     uint64_t writing_seq; /* these two: of the commit that is under way */
     uint64_t writing_since_ns;

@@ -90,6 +90,40 @@ static void requeue(struct node *node, struct node_request *request)
     node_wait_for_leader(node, request);
 }
 
+static void finish_or_repeat(struct node *node, struct node_request *request)
+{
+    if (request->is_stored) {
+        node_finish_stored(node, request);
+    } else {
+        request->is_unsure = true;
+        requeue(node, request);
+    }
+}
+
+void node_recall_forwards(struct node *node)
+{
+    struct node_forwarding *forwarding = &node->forwarding;
+    if (node->leadership.leader == RAFT_NO_MEMBER) {
+        return;
+    }
+    if (forwarding->term != node->leadership.term) {
+        forwarding->term = node->leadership.term;
+        forwarding->recall_ns = node->now_ns + node->options.election_timeout_ns;
+    }
+    if (forwarding->recall_ns == 0 || node->now_ns < forwarding->recall_ns) {
+        return;
+    }
+    forwarding->recall_ns = 0;
+    struct list *link = node->requests.forwarded.prev;
+    while (link != &node->requests.forwarded) {
+        struct node_request *request = LIST_ENTRY(link, struct node_request, link);
+        link = link->prev;
+        if (request->may_repeat && request->forward_peer != node->leadership.leader) {
+            finish_or_repeat(node, request);
+        }
+    }
+}
+
 void node_peer_lost(struct node *node, raft_member peer, const struct peer_unsent *unsent)
 {
     struct list *link = node->requests.forwarded.prev;
@@ -101,11 +135,8 @@ void node_peer_lost(struct node *node, raft_member peer, const struct peer_unsen
         }
         if (unsent != NULL && request->forward_id - unsent->first < unsent->count) {
             requeue(node, request); /* it never left */
-        } else if (request->is_stored) {
-            node_finish_stored(node, request);
         } else if (request->may_repeat) {
-            request->is_unsure = true;
-            requeue(node, request);
+            finish_or_repeat(node, request);
         } else {
             node_finish_request(node, request, NODE_COMMIT_UNKNOWN);
         }

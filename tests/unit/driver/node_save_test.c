@@ -142,6 +142,74 @@ static void test_a_leader_whose_disk_hangs_is_replaced_and_says_nothing_new(void
     net_destroy(net);
 }
 
+/* The leader's streams stay open, so nothing tells a follower that no response will come. */
+static void test_a_forwarded_message_does_not_wait_for_a_former_leaders_disk(void **state)
+{
+    struct net *net = create();
+    struct net_call calls[CALLS], sends[2], without_id;
+    int leader = net_await_leader(net);
+    net_create_channel(net, leader);
+    disks[leader].is_hanging = true;
+    write_some(net, leader, calls);
+    net_send_message(net, (leader + 1) % NET_MEMBERS, &sends[0], "one");
+    net_send_message(net, (leader + 2) % NET_MEMBERS, &sends[1], "two");
+    net_call(net, (leader + 1) % NET_MEMBERS, &without_id, "y");
+    net_run(net, 1500 * NS_PER_MS);
+    for (int i = 0; i < 2; i++) {
+        assert_true(sends[i].is_done);
+        assert_int_equal(sends[i].request.outcome, NODE_OK);
+        assert_false(sends[i].request.result.deduplicated);
+        net_finish_call(&sends[i]);
+    }
+    assert_false(without_id.is_done); /* only the former leader can know its outcome */
+    disks[leader].is_hanging = false;
+    expect_answers(net, calls);
+    net_run(net, 500 * NS_PER_MS);
+    net_send_message(net, leader, &sends[0], "three");
+    net_run(net, 100 * NS_PER_MS);
+    assert_int_equal(sends[0].request.result.sequence, 3);
+    assert_true(without_id.is_done);
+    assert_int_equal(without_id.request.outcome, NODE_OK);
+    net_finish_call(&sends[0]);
+    net_finish_call(&without_id);
+    net_destroy(net);
+}
+
+/* An inline write does not pass through `disks`, so it is not held up. */
+static bool writes_inline(struct net *net, int leader)
+{
+    struct net_call call;
+    disks[leader].is_hanging = true;
+    net_call(net, leader, &call, "x");
+    net_run(net, 10 * NS_PER_MS);
+    const bool is_inline = !wal_is_writing(net->nodes[leader].wal);
+    disks[leader].is_hanging = false;
+    net_run(net, 50 * NS_PER_MS);
+    assert_true(call.is_done);
+    net_finish_call(&call);
+    return is_inline;
+}
+
+static void test_after_a_stall_no_commit_is_written_inline_for_a_minute(void **state)
+{
+    struct net *net = create();
+    struct net_call calls[CALLS];
+    int leader = net_await_leader(net);
+    net_run(net, 200 * NS_PER_MS);
+    assert_true(writes_inline(net, leader));
+    disks[leader].is_hanging = true;
+    write_some(net, leader, calls);
+    net_run(net, 200 * NS_PER_MS);
+    disks[leader].is_hanging = false;
+    expect_answers(net, calls);
+    assert_false(writes_inline(net, leader));
+    net_run(net, 55 * NS_PER_S);
+    assert_false(writes_inline(net, leader));
+    net_run(net, 6 * NS_PER_S);
+    assert_true(writes_inline(net, leader));
+    net_destroy(net);
+}
+
 /* Few large entries, new segments, their spares, the cut of the log and the mark of its end. */
 static void test_under_load_no_turn_waits_for_the_disk(void **state)
 {
@@ -253,6 +321,8 @@ int main(void)
         cmocka_unit_test(test_a_slow_disk_of_the_leader_delays_answers_but_no_heartbeat),
         cmocka_unit_test(test_a_follower_acknowledges_nothing_that_is_still_being_written),
         cmocka_unit_test(test_a_leader_whose_disk_hangs_is_replaced_and_says_nothing_new),
+        cmocka_unit_test(test_a_forwarded_message_does_not_wait_for_a_former_leaders_disk),
+        cmocka_unit_test(test_after_a_stall_no_commit_is_written_inline_for_a_minute),
         cmocka_unit_test(test_under_load_no_turn_waits_for_the_disk),
         cmocka_unit_test(test_under_load_the_log_has_a_spare_as_soon_as_it_begins_a_segment),
         cmocka_unit_test(test_a_cut_that_waited_for_a_follower_is_made_without_further_writes),
