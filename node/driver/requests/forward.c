@@ -1,5 +1,6 @@
 /* Forwards commands to the leader: both the follower's and the leader's side. */
 #include "base/errors.h"
+#include "chat/command_type.h"
 #include "driver/node_internal.h"
 #include "driver/requests/events.h"
 #include "driver/requests/senders.h"
@@ -100,26 +101,29 @@ static void finish_or_repeat(struct node *node, struct node_request *request)
     }
 }
 
+/* Other commands that may be repeated would take effect again, and could undo a later one. */
+static bool is_deduplicated_send(const struct node_request *request)
+{
+    const struct command_type *type =
+        command_type_of((struct bytes){request->command, request->command_size});
+    return request->may_repeat && type != NULL &&
+           (type->number == COMMAND_SEND_MESSAGE || type->number == COMMAND_SEND_MESSAGES);
+}
+
 void node_recall_forwards(struct node *node)
 {
-    struct node_forwarding *forwarding = &node->forwarding;
-    if (node->leadership.leader == RAFT_NO_MEMBER) {
+    if (node->forwarding.recalled_term == node->leadership.term ||
+        node->leadership.leader == RAFT_NO_MEMBER || node->now_ns < node->core.order_until_ns) {
         return;
     }
-    if (forwarding->term != node->leadership.term) {
-        forwarding->term = node->leadership.term;
-        forwarding->recall_ns = node->now_ns + node->options.election_timeout_ns;
-    }
-    if (forwarding->recall_ns == 0 || node->now_ns < forwarding->recall_ns) {
-        return;
-    }
-    forwarding->recall_ns = 0;
+    node->forwarding.recalled_term = node->leadership.term;
     struct list *link = node->requests.forwarded.prev;
     while (link != &node->requests.forwarded) {
         struct node_request *request = LIST_ENTRY(link, struct node_request, link);
         link = link->prev;
-        if (request->may_repeat && request->forward_peer != node->leadership.leader) {
+        if (request->forward_peer != node->leadership.leader && is_deduplicated_send(request)) {
             finish_or_repeat(node, request);
+            request->expires_ns = request->deadline_ns; /* it has a leader, and keeps its time */
         }
     }
 }
@@ -260,7 +264,7 @@ void node_forward_response(struct node *node, const struct peer_message *message
     if (request == NULL) {
         node_window_charge_late(node, true, message->forward_response.id,
                                 &message->forward_response.cost);
-        return; /* the request expired, or its stream was lost */
+        return; /* the request expired, was recalled, or its stream was lost */
     }
     enum node_outcome outcome = (enum node_outcome)message->forward_response.code;
     switch (outcome) {

@@ -12,8 +12,7 @@ struct peer_stream_state {
 
 struct node_forwarding {
     uint64_t next_id;
-    raft_term term;     /* the last in which a leader was known */
-    uint64_t recall_ns; /* when to stop waiting for earlier leaders; 0: that is done */
+    raft_term recalled_term; /* the last in which node_recall_forwards() has run */
     struct peer_stream_state streams[CLUSTER_MEMBERS_MAX];
 };
 
@@ -27,9 +26,9 @@ void node_forward_waiting(struct node *node);
 /* Handles the end of a stream from or to the peer: commands forwarded to it will not be answered.
  * `unsent` (may be NULL) lists those that were never sent. */
 void node_peer_lost(struct node *node, raft_member peer, const struct peer_unsent *unsent);
-/* A former leader whose disk hangs keeps its streams open, and responds to nothing. An election
- * timeout after its successor is known, this takes back the commands that are safe to repeat.
- * Called every turn. */
+/* A former leader whose disk hangs keeps its streams open, and responds to nothing. When
+ * NODE_ORDER_WAIT_NS has passed, this takes back the sends with client message ids, before later
+ * commands go. Called every turn, so at most a heartbeat interval late. */
 void node_recall_forwards(struct node *node);
 void node_forward_request(struct node *node, raft_member from, const struct peer_message *message);
 void node_forward_response(struct node *node, const struct peer_message *message);

@@ -298,7 +298,8 @@ void node_drop_pending(struct node *node, raft_index index, raft_term term)
 
 /* Earlier commands may have to be sent again while their fate is not known. The fate of an earlier
  * proposal is known once an entry of the current term is applied. The fate of a forwarded command
- * is known when the earlier leader answers or its stream is lost. */
+ * is known when the earlier leader answers or its stream is lost; see also
+ * node_recall_forwards(). */
 static uint64_t held_until_ns(const struct node *node)
 {
     if (!list_is_empty(&node->requests.pending)) {

@@ -142,37 +142,58 @@ static void test_a_leader_whose_disk_hangs_is_replaced_and_says_nothing_new(void
     net_destroy(net);
 }
 
+static uint64_t take_sequence(struct net_call *send)
+{
+    assert_true(send->is_done);
+    assert_int_equal(send->request.outcome, NODE_OK);
+    assert_false(send->request.result.deduplicated);
+    const uint64_t sequence = send->request.result.sequence;
+    net_finish_call(send);
+    return sequence;
+}
+
 /* The leader's streams stay open, so nothing tells a follower that no response will come. */
-static void test_a_forwarded_message_does_not_wait_for_a_former_leaders_disk(void **state)
+static void forward_to_a_hanging_leader(int offset, bool is_proposed)
 {
     struct net *net = create();
-    struct net_call calls[CALLS], sends[2], without_id;
+    struct net_call calls[CALLS], first, second, setting;
     int leader = net_await_leader(net);
+    int follower = (leader + offset) % NET_MEMBERS;
     net_create_channel(net, leader);
     disks[leader].is_hanging = true;
     write_some(net, leader, calls);
-    net_send_message(net, (leader + 1) % NET_MEMBERS, &sends[0], "one");
-    net_send_message(net, (leader + 2) % NET_MEMBERS, &sends[1], "two");
-    net_call(net, (leader + 1) % NET_MEMBERS, &without_id, "y");
-    net_run(net, 1500 * NS_PER_MS);
-    for (int i = 0; i < 2; i++) {
-        assert_true(sends[i].is_done);
-        assert_int_equal(sends[i].request.outcome, NODE_OK);
-        assert_false(sends[i].request.result.deduplicated);
-        net_finish_call(&sends[i]);
+    net_hold(net, follower, leader, !is_proposed);
+    net_send_message(net, follower, &first, "one");
+    net_call(net, follower, &setting, "y");
+    setting.request.may_repeat = true;
+    for (int wait = 0; wait < 5000 && net_status(net, follower).raft.leader == leader; wait++) {
+        net_run(net, NS_PER_MS);
     }
-    assert_false(without_id.is_done); /* only the former leader can know its outcome */
+    net_send_message(net, follower, &second, "two");
+    net_run(net, 300 * NS_PER_MS);
+    assert_int_equal(take_sequence(&first), 1);
+    assert_int_equal(take_sequence(&second), 2);
+    assert_false(setting.is_done); /* a repetition could undo a later value */
+
     disks[leader].is_hanging = false;
+    net_hold(net, follower, leader, false);
     expect_answers(net, calls);
     net_run(net, 500 * NS_PER_MS);
-    net_send_message(net, leader, &sends[0], "three");
+    net_send_message(net, leader, &first, "three");
     net_run(net, 100 * NS_PER_MS);
-    assert_int_equal(sends[0].request.result.sequence, 3);
-    assert_true(without_id.is_done);
-    assert_int_equal(without_id.request.outcome, NODE_OK);
-    net_finish_call(&sends[0]);
-    net_finish_call(&without_id);
+    assert_int_equal(take_sequence(&first), 3);
+    assert_true(setting.is_done);
+    assert_int_equal(setting.request.outcome, NODE_OK);
+    net_finish_call(&setting);
     net_destroy(net);
+}
+
+static void test_a_forwarded_message_does_not_wait_for_a_former_leaders_disk(void **state)
+{
+    for (int offset = 1; offset < NET_MEMBERS; offset++) {
+        forward_to_a_hanging_leader(offset, true);
+        forward_to_a_hanging_leader(offset, false);
+    }
 }
 
 /* An inline write does not pass through `disks`, so it is not held up. */
