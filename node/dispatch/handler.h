@@ -66,7 +66,7 @@ struct work {
     struct dispatch_call *call;
     struct client *client; /* whose call is counted; may be NULL */
     /* The rules that have just verified the caller, so that steps 2 and 3 need not do it again.
-     * NULL before the call waits for anything: the caller's account may change meanwhile. */
+     * Cleared before the call waits for anything: the caller's account may change meanwhile. */
     struct auth_rules *admission_rules;
     struct allowance_charge charge;
     struct buf caller;  /* of a command that may be forwarded; then its admin event */

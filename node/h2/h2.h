@@ -149,11 +149,11 @@ struct h2_call_events {
 const char *h2_call_path(const struct h2_call *call);
 /* Monotonic; UINT64_MAX when the client set none. */
 uint64_t h2_call_deadline_ns(const struct h2_call *call);
-/* Returns the first value of `key`; data NULL if absent. */
+/* Returns the first value of `key`; data NULL if absent. Not for `authorization`. */
 struct bytes h2_call_metadata(const struct h2_call *call, const char *key);
 /* Returns each value of `key` in turn, and then data NULL. `*at` begins as 0. */
 struct bytes h2_call_next_metadata(const struct h2_call *call, const char *key, size_t *at);
-/* The first authorization header, which those two may not find. */
+/* Returns the first authorization header, which is kept apart; data NULL if absent. */
 struct bytes h2_call_authorization(const struct h2_call *call);
 /* True if its connection is encrypted. Server's thread. */
 bool h2_call_is_encrypted(const struct h2_call *call);

@@ -1,5 +1,5 @@
 /* The account token of a connection's last call, so that it is hashed once and not for each call.
- * Only the digest is kept: every call still looks up whether the token is valid. */
+ * Every call still looks up whether the token is valid. */
 #ifndef RAFTOGRAM_DISPATCH_LAST_TOKEN_H
 #define RAFTOGRAM_DISPATCH_LAST_TOKEN_H
 
