@@ -43,6 +43,12 @@ static const ProtobufCMessage *refused_message(const struct work *work, struct b
     return message;
 }
 
+void work_end_admission(struct work *work)
+{
+    auth_release(work->admission_rules);
+    work->admission_rules = NULL;
+}
+
 void dispatch_finish_work(struct work *work, const ProtobufCMessage *response)
 {
     struct dispatch_call *call = work->call;

@@ -67,22 +67,6 @@ bool work_begin_admission(struct work *work)
     return identify_caller(work, &work->admission_rules);
 }
 
-void work_end_admission(struct work *work)
-{
-    auth_release(work->admission_rules);
-    work->admission_rules = NULL;
-}
-
-bool work_is_granted(const struct work *work, enum auth_right right)
-{
-    const struct dispatch_caller *caller = &work->call->caller;
-    if (work->admission_rules == NULL) {
-        return access_is_granted(work->dispatch, caller, right, (struct bytes){0});
-    }
-    return auth_authorize(work->admission_rules, caller->principal, right, (struct bytes){0}) ==
-           AUTH_ALLOWED;
-}
-
 bool work_confirm_caller(struct work *work)
 {
     if (!work_identify_caller(work)) {

@@ -450,3 +450,13 @@ bool access_sees(const struct access_view *view, struct bytes target)
     return view->principal != NULL &&
            auth_authorize(view->rules, view->principal, view->right, target) == AUTH_ALLOWED;
 }
+
+bool work_is_granted(const struct work *work, enum auth_right right)
+{
+    const struct dispatch_caller *caller = &work->call->caller;
+    if (work->admission_rules == NULL) {
+        return access_is_granted(work->dispatch, caller, right, (struct bytes){0});
+    }
+    return auth_authorize(work->admission_rules, caller->principal, right, (struct bytes){0}) ==
+           AUTH_ALLOWED;
+}
