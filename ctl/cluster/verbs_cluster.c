@@ -85,8 +85,12 @@ static void add_leader_view(struct table *table, const struct node *node,
     if (member->last_contact_ms != CONTACT_NEVER) {
         snprintf(contact, sizeof(contact), "%llu ms", (unsigned long long)member->last_contact_ms);
     }
-    table_add_number(
-        table, best->last_index > member->match_index ? best->last_index - member->match_index : 0);
+    /* A new leader knows nothing of a node's log until that has acknowledged an append. */
+    const bool has_status = node->answer != NULL && node->answer->status != NULL;
+    const uint64_t index = member->match_index == 0 && has_status
+                               ? node->answer->status->applied_index
+                               : member->match_index;
+    table_add_number(table, best->last_index > index ? best->last_index - index : 0);
     table_add_text(table, contact);
 }
 
@@ -167,6 +171,21 @@ static void print_missing_replicas(const struct node *nodes, size_t count)
     buf_finish(&line);
 }
 
+/* The table shows such a node as an ordinary follower. */
+static void print_nodes_without_quorum(const struct node *nodes, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        const struct node_answer *answer = nodes[i].answer;
+        if (answer != NULL && answer->status != NULL && !answer->status->has_quorum) {
+            struct buf id = {0};
+            text_append_printable(&id, bytes_of_text(nodes[i].id));
+            printf("%s: NOT READY: it is starting, hangs or is cut off; see its /readyz?verbose\n",
+                   buf_text(&id));
+            buf_finish(&id);
+        }
+    }
+}
+
 /* Each node checks the bucket by itself. */
 static void print_missing_objects(const struct node *nodes, size_t count)
 {
@@ -240,6 +259,7 @@ static void print_status(const struct node *nodes, size_t count,
     text_append_printable(&line, bytes_of_text(leader_id != NULL ? leader_id : best->node_id));
     if (leader_id != NULL) {
         printf("has a quorum, led by %s\n", buf_text(&line));
+        print_nodes_without_quorum(nodes, count);
     } else if (best->has_quorum) {
         printf("NO LEADER answers here, but %s hears one: give its address in -addr\n",
                buf_text(&line));

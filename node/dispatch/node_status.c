@@ -155,9 +155,11 @@ void dispatch_look_at_age(struct dispatch *dispatch)
         if (is_old) {
             log_warn("dispatch",
                      "the node's thread hangs, in a write to the disk or for want of a processor: "
-                     "until it is back this node is not ready and claims no role");
+                     "until it is back this node is not ready and claims no role",
+                     LOG_STR("event", "event_loop_hangs"));
         } else {
-            log_info("dispatch", "the node's thread is back");
+            log_info("dispatch", "the node's thread is back",
+                     LOG_STR("event", "event_loop_resumed"));
         }
         dispatch_on_change(dispatch);
     }

@@ -132,9 +132,11 @@ void node_look_for_stall(struct node *node)
     if (is_log_hanging != node->leadership.is_log_hanging) {
         node->leadership.is_log_hanging = is_log_hanging;
         if (is_log_hanging) {
-            log_warn("node", "the disk does not finish a write of the log");
+            log_warn("node", "the disk does not finish a write of the log",
+                     LOG_STR("event", "log_write_hangs"));
         } else {
-            log_info("node", "the disk writes the log again");
+            log_info("node", "the disk writes the log again",
+                     LOG_STR("event", "log_write_resumed"));
         }
         node_update_eligible(node);
     }

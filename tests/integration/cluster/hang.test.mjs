@@ -9,6 +9,7 @@ import WebSocket from 'ws';
 import { connect } from '../../../web/raftogram.js';
 import { CONTROL_BYTES, FAULTY_DISK, setControl } from '../../chaos/disk/faulty_disk.mjs';
 import { Cluster, Process, delay, until } from '../lib/cluster.mjs';
+import { ctl } from '../lib/ctl.mjs';
 import { Manager } from '../lib/systemd.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 
@@ -111,6 +112,17 @@ describe('a leader whose disk hangs', { skip: whyNoShim }, () => {
     assert.equal((await get(old, '/livez')).status, 200);
     await until('another leader', async () => (await Promise.all(cluster.nodes.filter((node) => node !== old)
       .map((node) => json(node, '/health')))).some((health) => health.is_leader));
+  });
+
+  test('is named by raftogramctl status, and logs an event', async () => {
+    const stdout = await until('a status that names only this node', async () => {
+      const result = await ctl(['-addr', cluster.nodes.map((node) => node.grpc).join(), 'status']);
+      return result.stdout.match(/^\S+(?=: NOT READY)/gm)?.join() === old.id && result.stdout;
+    });
+    const [headers, ...rows] = stdout.split('\n').map((line) => line.split(/ +/));
+    const cell = (word, column) => Number(rows.find((row) => row.includes(word))[headers.indexOf(column)]);
+    assert.equal(cell(old.id, 'LAG'), cell('leader', 'LAST') - cell(old.id, 'APPLIED'));
+    await old.process.event('event_loop_hangs');
   });
 
   test('is left by our own client, which sends on over another node', async () => {
