@@ -1,5 +1,6 @@
 // What is visible on the sample company of `./do run --demo`: 46 accounts, 100 conversations and a year of messages.
 // The tests share one page.
+// Long: it takes over 15 s of CPU time.
 import assert from 'node:assert/strict';
 import { after, afterEach, before, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';

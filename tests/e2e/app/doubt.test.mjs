@@ -1,4 +1,5 @@
 // A write whose first attempt may have been stored, and whose second is refused.
+// Long: it takes over 15 s of CPU time.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';

@@ -1,5 +1,6 @@
 // The bundled web UI: what a visit costs, and how an upgrade reaches it. A proxy in front of one node stands in for a load
 // balancer in front of two releases: the other release has the same files under another version.
+// Long: it takes over 15 s of CPU time.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';

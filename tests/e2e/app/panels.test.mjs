@@ -1,4 +1,5 @@
 // The one frame of the lists, search results, details and threads, on a laptop and on a phone.
+// Long: it takes over 15 s of CPU time.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { findings } from '../lib/axe.mjs';

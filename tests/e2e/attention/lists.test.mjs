@@ -1,4 +1,5 @@
 // The inbox's cards and the list of followed threads, beside the conversation and on a phone. The tests build on each other.
+// Long: it takes over 15 s of CPU time.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { findings } from '../lib/axe.mjs';

@@ -1,5 +1,6 @@
 // Private channels, direct messages and topics in the web UI and raftogram.js, with the shipped roles. The tests
 // share three nodes and two pages, and build on each other. The last one kills a node.
+// Long: it takes over 15 s of CPU time.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';

@@ -1,4 +1,5 @@
 // Files in the web UI. Most tests share one page of `./do run --team`, and build on each other.
+// Long: it takes over 15 s of CPU time.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,5 @@
 // Which language the web UI speaks, and what a translation can and cannot do.
+// Long: it takes over 15 s of CPU time.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';

@@ -1,5 +1,6 @@
 // Where channels and threads open and what that marks as read; replies and quotes; deleted messages; previews of links.
 // The tests share ann's page, on the node of `./do run --team`.
+// Long: it takes over 15 s of CPU time.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';

@@ -1,5 +1,6 @@
 // What people see of each other in the web UI: ids, pictures, statuses, who is online, and the card. The tests build on
 // each other.
+// Long: it takes over 15 s of CPU time.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';

@@ -1,5 +1,6 @@
 // Push in the web UI. PushManager is a stub that subscribes at a push service on loopback, and the test hands what that
 // service receives to Chromium's service worker through the DevTools protocol. The tests build on each other.
+// Long: it takes over 15 s of CPU time.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';

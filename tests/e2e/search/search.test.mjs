@@ -1,4 +1,5 @@
 // Search in the web UI. The tests share one page of `./do run --team`.
+// Long: it takes over 15 s of CPU time.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { findings } from '../lib/axe.mjs';

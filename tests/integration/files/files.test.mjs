@@ -1,4 +1,5 @@
 // Files on a cluster of three with logins, over HTTP and gRPC. Proxies are in proxy_recipes.test.mjs.
+// Long: it takes over 15 s of CPU time.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
