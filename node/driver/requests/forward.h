@@ -26,9 +26,8 @@ void node_forward_waiting(struct node *node);
 /* Handles the end of a stream from or to the peer: commands forwarded to it will not be answered.
  * `unsent` (may be NULL) lists those that were never sent. */
 void node_peer_lost(struct node *node, raft_member peer, const struct peer_unsent *unsent);
-/* A former leader whose disk hangs keeps its streams open, and responds to nothing. When
- * NODE_ORDER_WAIT_NS has passed, this takes back the sends with client message ids, before later
- * commands go. Called every turn, so at most a heartbeat interval late. */
+/* A former leader whose disk hangs keeps its streams open, and responds to nothing. This takes back
+ * the sends with client message ids. Called every turn, so at most a heartbeat interval late. */
 void node_recall_forwards(struct node *node);
 void node_forward_request(struct node *node, raft_member from, const struct peer_message *message);
 void node_forward_response(struct node *node, const struct peer_message *message);

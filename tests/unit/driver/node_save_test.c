@@ -156,7 +156,7 @@ static uint64_t take_sequence(struct net_call *send)
 static void forward_to_a_hanging_leader(int offset, bool is_proposed)
 {
     struct net *net = create();
-    struct net_call calls[CALLS], first, second, setting;
+    struct net_call calls[CALLS], first, second;
     int leader = net_await_leader(net);
     int follower = (leader + offset) % NET_MEMBERS;
     net_create_channel(net, leader);
@@ -164,8 +164,6 @@ static void forward_to_a_hanging_leader(int offset, bool is_proposed)
     write_some(net, leader, calls);
     net_hold(net, follower, leader, !is_proposed);
     net_send_message(net, follower, &first, "one");
-    net_call(net, follower, &setting, "y");
-    setting.request.may_repeat = true;
     for (int wait = 0; wait < 5000 && net_status(net, follower).raft.leader == leader; wait++) {
         net_run(net, NS_PER_MS);
     }
@@ -173,7 +171,6 @@ static void forward_to_a_hanging_leader(int offset, bool is_proposed)
     net_run(net, 300 * NS_PER_MS);
     assert_int_equal(take_sequence(&first), 1);
     assert_int_equal(take_sequence(&second), 2);
-    assert_false(setting.is_done); /* a repetition could undo a later value */
 
     disks[leader].is_hanging = false;
     net_hold(net, follower, leader, false);
@@ -182,9 +179,6 @@ static void forward_to_a_hanging_leader(int offset, bool is_proposed)
     net_send_message(net, leader, &first, "three");
     net_run(net, 100 * NS_PER_MS);
     assert_int_equal(take_sequence(&first), 3);
-    assert_true(setting.is_done);
-    assert_int_equal(setting.request.outcome, NODE_OK);
-    net_finish_call(&setting);
     net_destroy(net);
 }
 
@@ -194,6 +188,40 @@ static void test_a_forwarded_message_does_not_wait_for_a_former_leaders_disk(voi
         forward_to_a_hanging_leader(offset, true);
         forward_to_a_hanging_leader(offset, false);
     }
+}
+
+static void test_a_command_whose_repetition_could_undo_a_later_one_is_not_recalled(void **state)
+{
+    struct net *net = create();
+    struct net_call calls[CALLS], refused, send, setting;
+    int leader = net_await_leader(net);
+    int follower = (leader + 1) % NET_MEMBERS;
+    net_create_channel(net, leader);
+    disks[leader].is_hanging = true;
+    write_some(net, leader, calls);
+    const struct command elsewhere = {.kind = COMMAND_SEND_MESSAGE,
+                                      .channel_id = bytes_of_text("missing"),
+                                      .client_message_id = bytes_of_text("zero")};
+    net_call_command(net, follower, &refused, &elsewhere);
+    net_send_message(net, follower, &send, "one");
+    net_call(net, follower, &setting, "y");
+    refused.request.may_repeat = setting.request.may_repeat = true;
+    net_run(net, 900 * NS_PER_MS);
+    assert_false(send.is_done);
+    net_run(net, 600 * NS_PER_MS);
+    assert_int_equal(take_sequence(&send), 1);
+    assert_false(refused.is_done);
+    assert_false(setting.is_done);
+
+    disks[leader].is_hanging = false;
+    expect_answers(net, calls);
+    net_run(net, 500 * NS_PER_MS);
+    assert_int_equal(refused.request.result.outcome, COMMAND_CHANNEL_NOT_FOUND);
+    assert_true(setting.is_done);
+    assert_int_equal(setting.request.outcome, NODE_OK);
+    net_finish_call(&refused);
+    net_finish_call(&setting);
+    net_destroy(net);
 }
 
 /* An inline write does not pass through `disks`, so it is not held up. */
@@ -343,6 +371,7 @@ int main(void)
         cmocka_unit_test(test_a_follower_acknowledges_nothing_that_is_still_being_written),
         cmocka_unit_test(test_a_leader_whose_disk_hangs_is_replaced_and_says_nothing_new),
         cmocka_unit_test(test_a_forwarded_message_does_not_wait_for_a_former_leaders_disk),
+        cmocka_unit_test(test_a_command_whose_repetition_could_undo_a_later_one_is_not_recalled),
         cmocka_unit_test(test_after_a_stall_no_commit_is_written_inline_for_a_minute),
         cmocka_unit_test(test_under_load_no_turn_waits_for_the_disk),
         cmocka_unit_test(test_under_load_the_log_has_a_spare_as_soon_as_it_begins_a_segment),
