@@ -179,8 +179,9 @@ static void print_nodes_without_quorum(const struct node *nodes, size_t count)
         if (answer != NULL && answer->status != NULL && !answer->status->has_quorum) {
             struct buf id = {0};
             text_append_printable(&id, bytes_of_text(nodes[i].id));
-            printf("%s: NOT READY: it is starting, hangs or is cut off; see its /readyz?verbose\n",
-                   buf_text(&id));
+            printf(
+                "%s: OUT OF TOUCH: it is starting, hangs or is cut off; see its /readyz?verbose\n",
+                buf_text(&id));
             buf_finish(&id);
         }
     }
@@ -439,7 +440,7 @@ const struct verb verb_status = {
             "  APPLIED   the highest log index that the node has applied\n"
             "  LAST      the last index of the node's log\n"
             "  SNAPSHOT  entries of the log up to this index may be deleted\n"
-            "  LAG       entries that the node is behind, as the leader knows\n"
+            "  LAG       entries that the node is behind the leader, at most\n"
             "  CONTACT   time since the leader heard of the node; never: not since the start\n"
             "  VERSION   the node's version, and after a + its commit\n"
             "\n"

@@ -117,7 +117,7 @@ describe('a leader whose disk hangs', { skip: whyNoShim }, () => {
   test('is named by raftogramctl status, and logs an event', async () => {
     const stdout = await until('a status that names only this node', async () => {
       const result = await ctl(['-addr', cluster.nodes.map((node) => node.grpc).join(), 'status']);
-      return result.stdout.match(/^\S+(?=: NOT READY)/gm)?.join() === old.id && result.stdout;
+      return result.stdout.match(/^\S+(?=: OUT OF TOUCH)/gm)?.join() === old.id && result.stdout;
     });
     const [headers, ...rows] = stdout.split('\n').map((line) => line.split(/ +/));
     const cell = (word, column) => Number(rows.find((row) => row.includes(word))[headers.indexOf(column)]);
