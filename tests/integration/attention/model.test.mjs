@@ -21,7 +21,8 @@ const call = (who, method, request, node = team.cluster.knownLeader) => team.con
 
 // Somebody who is back before the leader's job has got to them keeps their follows.
 const sweptAfter = (timeMs) => until('the sweep of an inbox', async () => {
-  const metrics = await (await fetch(`http://${team.cluster.knownLeader.http}/metrics`, { headers: team.operator })).text();
+  const leader = await team.cluster.leader(); // it may change on a busy machine
+  const metrics = await (await fetch(`http://${leader.http}/metrics`, { headers: team.operator })).text();
   return 1000 * Number(/^raftogram_job_last_success\w*\{name="upkeep"\} (\S+)/m.exec(metrics)[1]) > timeMs;
 });
 
