@@ -139,9 +139,11 @@ void serve_readyz(struct http_frontend *frontend, const struct request *request,
     struct dispatch_node_status node;
     dispatch_get_node_status(frontend->dispatch, &node);
     char why[128];
+    const char *const unknown = "unknown while the node's thread hangs";
     const struct check checks[] = {
-        {"leader", node.has_leader, "no leader is known"},
-        {"quorum", node.has_quorum, "a majority of the nodes is out of reach"},
+        {"leader", node.has_leader, node.is_stale ? unknown : "no leader is known"},
+        {"quorum", node.has_quorum,
+         node.is_stale ? unknown : "a majority of the nodes is out of reach"},
         {"caught_up", node.is_caught_up, why_behind(&node, why, sizeof(why))},
         {"turning", !node.is_stale, "the node's thread hangs: its disk may not answer"},
         {"not_draining", !node.is_draining && frontend->phase == HTTP_SERVING,

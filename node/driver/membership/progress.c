@@ -43,6 +43,9 @@ static const char *why_still(const struct node *node)
     if (node->log_room.is_full) {
         return "its disk has no room for the log";
     }
+    if (node->leadership.is_log_hanging) {
+        return "its disk does not finish a write of the log";
+    }
     if (chat_is_overfull(node->chat)) {
         return atomic_load(&node->inbox.is_store_full) ? "the store is full"
                                                        : "the store does not accept writes";

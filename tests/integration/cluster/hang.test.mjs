@@ -107,7 +107,7 @@ describe('a leader whose disk hangs', { skip: whyNoShim }, () => {
   test('says nowhere that it leads, is ready or has a quorum', async () => {
     assert.deepEqual(await said(old), CLAIMS_NOTHING);
     const { text } = await get(old, '/readyz?verbose');
-    assert.match(text, /^\[-\]leader failed: .+\n\[-\]quorum failed: /m);
+    assert.match(text, /^\[-\]leader failed: .+ hangs\n\[-\]quorum failed: .+ hangs$/m);
     assert.match(text, /^\[-\]turning failed: the node's thread hangs/m);
     assert.equal((await get(old, '/livez')).status, 200);
     await until('another leader', async () => (await Promise.all(cluster.nodes.filter((node) => node !== old)
