@@ -29,6 +29,7 @@
 #include "driver/requests/propose.h"
 #include "driver/requests/reads.h"
 #include "driver/requests/repeats.h"
+#include "driver/requests/stranded.h"
 #include "driver/requests/watch.h"
 #include "driver/requests/windows.h"
 #include "driver/save.h"
@@ -79,6 +80,7 @@ struct node {
     struct node_proposals proposals;
     struct node_deletions deletions;
     struct node_forwarding forwarding;
+    struct node_stranded stranded;
     struct node_formats formats;
     struct node_first_use first_use;
     struct node_clocks clocks;

@@ -7,8 +7,7 @@
 
 #define NODE_RETRY_NS (10 * NS_PER_MS) /* pause before a refused read or forward is repeated */
 /* How long later commands wait for commands whose outcome an earlier leader still has to report.
- * Commands of one connection keep their order, but a leader that hangs must not block them for
- * long. */
+ * After that, only those of the same owners wait (stranded.h). */
 #define NODE_ORDER_WAIT_NS (100 * NS_PER_MS)
 #define NODE_MAINTAIN_RETRY_NS NS_PER_S
 /* Limit of the messages that wait for a save; more only wait when a disk hangs. */

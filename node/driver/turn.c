@@ -405,7 +405,7 @@ uint64_t node_turn(struct node *node, uint64_t now_ns)
     node_leave_if_unfit(node);
     node_take_ready_reads(node);
     node_drain_turn(node);
-    node_recall_forwards(node);
+    node_settle_stranded(node);
     node_push_requests(node);
     node_push_changes(node);
     struct raft_event replicate = {.kind = RAFT_EVENT_REPLICATE};

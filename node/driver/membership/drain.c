@@ -71,6 +71,7 @@ void node_leader_leaves(struct node *node)
 static void give_up(struct node *node, bool is_quorum_lost)
 {
     node_finish_requests(node, &node->requests.waiting, NODE_DRAINING);
+    node_finish_requests(node, &node->requests.behind_stranded, NODE_DRAINING);
     node_finish_requests(node, &node->reads.waiting, NODE_DRAINING);
     if (is_quorum_lost) {
         node_finish_requests(node, &node->requests.pending, NODE_COMMIT_UNKNOWN);
@@ -101,7 +102,8 @@ void node_drain_turn(struct node *node)
     bool is_idle =
         list_is_empty(&node->requests.pending) && list_is_empty(&node->requests.waiting) &&
         list_is_empty(&node->requests.forwarded) && list_is_empty(&node->requests.answered) &&
-        list_is_empty(&node->requests.released) && node->windows.held_count == 0;
+        list_is_empty(&node->requests.released) && list_is_empty(&node->requests.behind_stranded) &&
+        node->windows.held_count == 0;
     atomic_store(&node->drain.is_said_hopeless, node->drain.is_hopeless);
     atomic_store(&node->drain.is_over, is_handed_over && is_idle);
 }

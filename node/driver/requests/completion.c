@@ -8,7 +8,7 @@ void node_requests_init(struct node *node)
     struct node_requests *requests = &node->requests;
     struct list *lists[] = {&requests->waiting,  &requests->pending,   &requests->forwarded,
                             &requests->answered, &requests->transfers, &requests->changes,
-                            &requests->released, &requests->finished};
+                            &requests->released, &requests->finished,  &requests->behind_stranded};
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
         list_init(lists[i]);
     }

@@ -14,11 +14,12 @@
 /* Each admitted request is in exactly one of these lists, of those in reads.h, or held by its
  * chain or its window, until it ends. The files that handle requests move it from list to list. */
 struct node_requests {
-    struct list waiting;   /* commands that cannot be proposed or forwarded yet, in order */
-    struct list pending;   /* proposed here, by index; all in one term */
-    struct list forwarded; /* sent to the leader, by link, in order of their ids */
-    struct list answered;  /* answered by the leader; repeats.c still checks `deduplicated` */
-    struct list released;  /* held by their chain or window until now; to be admitted again */
+    struct list waiting;         /* commands that cannot be proposed or forwarded yet, in order */
+    struct list pending;         /* proposed here, by index; all in one term */
+    struct list forwarded;       /* sent to the leader, by link, in order of their ids */
+    struct list answered;        /* answered by the leader; repeats.c still checks `deduplicated` */
+    struct list released;        /* held by their chain or window until now; to be admitted again */
+    struct list behind_stranded; /* see stranded.h */
     struct list transfers;
     struct list changes;    /* of members, in order */
     struct list finished;   /* done() is due */

@@ -47,6 +47,7 @@ void node_expire(struct node *node)
     expire_list(node, &node->requests.forwarded, NODE_COMMIT_UNKNOWN);
     expire_list(node, &node->requests.answered, NODE_OK);
     expire_list(node, &node->reads.waiting, NODE_NO_QUORUM);
+    expire_list(node, &node->requests.behind_stranded, waiting);
     expire_list(node, &node->requests.transfers, NODE_DEADLINE);
     expire_list(node, &node->requests.changes, NODE_COMMIT_UNKNOWN);
     LIST_FOR_EACH (link, &node->reads.asked) {
@@ -79,6 +80,7 @@ void node_fail_all(struct node *node)
         node_finish_requests(node, &window->held, NODE_DRAINING);
     }
     node_finish_requests(node, &node->requests.waiting, NODE_DRAINING);
+    node_finish_requests(node, &node->requests.behind_stranded, NODE_DRAINING);
     node_finish_requests(node, &node->requests.pending, NODE_COMMIT_UNKNOWN);
     node_finish_requests(node, &node->requests.forwarded, NODE_COMMIT_UNKNOWN);
     node_finish_requests(node, &node->requests.answered, NODE_OK);

@@ -1,6 +1,5 @@
 /* Forwards commands to the leader: both the follower's and the leader's side. */
 #include "base/errors.h"
-#include "chat/command_type.h"
 #include "driver/node_internal.h"
 #include "driver/requests/events.h"
 #include "driver/requests/senders.h"
@@ -61,7 +60,7 @@ void node_forward_waiting(struct node *node)
     while (!list_is_empty(&node->requests.waiting)) {
         struct node_request *request =
             LIST_ENTRY(node->requests.waiting.next, struct node_request, link);
-        if (node_stop_in_chain(node, request)) {
+        if (node_stop_in_chain(node, request) || node_hold_behind_stranded(node, request)) {
             continue;
         }
         if (request->event.size > 0 && !node_remove_event(node, request)) {
@@ -98,58 +97,6 @@ static void finish_or_repeat(struct node *node, struct node_request *request)
     } else {
         request->is_unsure = true;
         requeue(node, request);
-    }
-}
-
-/* Other commands that may be repeated would take effect again, and could undo a later one. */
-static bool is_deduplicated_send(const struct node_request *request)
-{
-    const struct command_type *type =
-        command_type_of((struct bytes){request->command, request->command_size});
-    return request->may_repeat && type != NULL &&
-           (type->number == COMMAND_SEND_MESSAGE || type->number == COMMAND_SEND_MESSAGES);
-}
-
-/* Sends are recalled before later commands go. Beside other commands, which they would overtake,
- * they wait an election timeout longer: the former leader may only be far away. */
-static bool is_recall_due(struct node *node)
-{
-    if (node->leadership.leader == RAFT_NO_MEMBER || node->now_ns < node->core.order_until_ns ||
-        wal_term(node->wal, node->applied_index) != node->leadership.term) {
-        return false;
-    }
-    LIST_FOR_EACH (link, &node->requests.forwarded) {
-        const struct node_request *request = LIST_ENTRY(link, struct node_request, link);
-        if (request->forward_peer != node->leadership.leader && !is_deduplicated_send(request)) {
-            return node->now_ns >= node->core.order_until_ns + node->options.election_timeout_ns;
-        }
-    }
-    return true;
-}
-
-void node_recall_forwards(struct node *node)
-{
-    if (node->forwarding.recalled_term == node->leadership.term || !is_recall_due(node)) {
-        return;
-    }
-    node->forwarding.recalled_term = node->leadership.term;
-    /* An earlier send that is not stored then had no effect, such as a redundant reaction. A
-     * repetition might have one. */
-    bool is_later_stored = false;
-    struct list *link = node->requests.forwarded.prev;
-    while (link != &node->requests.forwarded) {
-        struct node_request *request = LIST_ENTRY(link, struct node_request, link);
-        link = link->prev;
-        if (request->forward_peer == node->leadership.leader) {
-            continue;
-        }
-        if (request->is_stored) {
-            is_later_stored = true;
-            node_finish_stored(node, request);
-        } else if (!is_later_stored && is_deduplicated_send(request)) {
-            finish_or_repeat(node, request);
-            request->expires_ns = request->deadline_ns; /* it has a leader, and keeps its time */
-        }
     }
 }
 

@@ -12,7 +12,6 @@ struct peer_stream_state {
 
 struct node_forwarding {
     uint64_t next_id;
-    raft_term recalled_term; /* the last in which node_recall_forwards() has run */
     struct peer_stream_state streams[CLUSTER_MEMBERS_MAX];
 };
 
@@ -26,9 +25,6 @@ void node_forward_waiting(struct node *node);
 /* Handles the end of a stream from or to the peer: commands forwarded to it will not be answered.
  * `unsent` (may be NULL) lists those that were never sent. */
 void node_peer_lost(struct node *node, raft_member peer, const struct peer_unsent *unsent);
-/* A former leader whose disk hangs keeps its streams open, and responds to nothing. This takes back
- * the sends with client message ids. Called every turn, so at most a heartbeat interval late. */
-void node_recall_forwards(struct node *node);
 void node_forward_request(struct node *node, raft_member from, const struct peer_message *message);
 void node_forward_response(struct node *node, const struct peer_message *message);
 

@@ -107,6 +107,9 @@ static uint32_t fill_batch(struct node *node, raft_index first, int64_t wall_ms,
     while (!list_is_empty(&node->requests.waiting) && count < RAFT_APPEND_ENTRIES_MAX) {
         struct node_request *request =
             LIST_ENTRY(node->requests.waiting.next, struct node_request, link);
+        if (node_hold_behind_stranded(node, request)) {
+            continue;
+        }
         if (!node_drop_early_here(node, request) ||
             (request->event.size > 0 && !node_add_event(node, request))) {
             node_finish_request(node, request, NODE_OVERLOADED);
@@ -299,7 +302,7 @@ void node_drop_pending(struct node *node, raft_index index, raft_term term)
 /* Earlier commands may have to be sent again while their fate is not known. The fate of an earlier
  * proposal is known once an entry of the current term is applied. The fate of a forwarded command
  * is known when the earlier leader answers or its stream is lost; see also
- * node_recall_forwards(). */
+ * stranded.h. */
 static uint64_t held_until_ns(const struct node *node)
 {
     if (!list_is_empty(&node->requests.pending)) {

@@ -123,15 +123,17 @@ static void test_commands_behind_the_new_leaders_log_are_known_to_be_lost(void *
 
 /* A forward meets a leader that has handed over; a later one would reach the next leader first. */
 static void forward_over_a_change(struct net *net, struct net_call *first, struct net_call *second,
-                                  uint64_t answer_ns)
+                                  uint64_t answer_ns, bool is_same_owner)
 {
     int old = net_await_leader(net);
     int follower = follower_of(old, 0);
     net_hold(net, follower, old, true);
     net_call(net, follower, first, "a");
+    first->request.charge = (struct node_charge){.owner = 7, .estimate = 1};
     net_turn(net, follower);
     assert_int_equal(net_hand_over(net, old, follower_of(old, 1)), NODE_OK);
     net_call(net, follower, second, "b");
+    second->request.charge = (struct node_charge){.owner = is_same_owner ? 7 : 8, .estimate = 1};
     net_hold(net, old, follower, true);
     net_hold(net, follower, old, false);
     net_run(net, answer_ns);
@@ -147,7 +149,16 @@ static void test_a_forward_that_is_refused_does_not_fall_behind_a_later_one(void
 {
     struct net *net = net_create();
     struct net_call calls[2];
-    forward_over_a_change(net, &calls[0], &calls[1], NODE_ORDER_WAIT_NS / 4);
+    forward_over_a_change(net, &calls[0], &calls[1], NODE_ORDER_WAIT_NS / 4, false);
+    expect_log(net, 0, "a b");
+    net_destroy(net);
+}
+
+static void test_a_late_refusal_does_not_reorder_one_owners_forwards(void **state)
+{
+    struct net *net = net_create();
+    struct net_call calls[2];
+    forward_over_a_change(net, &calls[0], &calls[1], 4 * NODE_ORDER_WAIT_NS, true);
     expect_log(net, 0, "a b");
     net_destroy(net);
 }
@@ -156,7 +167,7 @@ static void test_a_leader_that_hangs_does_not_hold_up_later_forwards(void **stat
 {
     struct net *net = net_create();
     struct net_call calls[2];
-    forward_over_a_change(net, &calls[0], &calls[1], 4 * NODE_ORDER_WAIT_NS);
+    forward_over_a_change(net, &calls[0], &calls[1], 4 * NODE_ORDER_WAIT_NS, false);
     assert_true(calls[1].order < calls[0].order);
     net_destroy(net);
 }
@@ -353,6 +364,7 @@ int main(void)
         cmocka_unit_test(test_overwritten_commands_go_before_later_ones),
         cmocka_unit_test(test_commands_behind_the_new_leaders_log_are_known_to_be_lost),
         cmocka_unit_test(test_a_forward_that_is_refused_does_not_fall_behind_a_later_one),
+        cmocka_unit_test(test_a_late_refusal_does_not_reorder_one_owners_forwards),
         cmocka_unit_test(test_a_leader_that_hangs_does_not_hold_up_later_forwards),
         cmocka_unit_test(test_a_crowd_is_answered_in_order_over_several_turns),
         cmocka_unit_test(test_what_waits_is_bounded_by_bytes),

@@ -190,7 +190,57 @@ static void test_a_forwarded_message_does_not_wait_for_a_former_leaders_disk(voi
     }
 }
 
-static void test_a_command_whose_repetition_could_undo_a_later_one_is_not_recalled(void **state)
+static void send_as(struct net *net, int member, uint32_t owner, struct net_call *call,
+                    const char *client_message_id)
+{
+    net_send_message(net, member, call, client_message_id);
+    call->request.charge = (struct node_charge){.owner = owner, .estimate = 1};
+    call->request.may_repeat = client_message_id[0] != '\0';
+}
+
+static void expect_unknown(struct net_call *call)
+{
+    assert_true(call->is_done);
+    assert_int_equal(call->request.outcome, NODE_COMMIT_UNKNOWN);
+    net_finish_call(call);
+}
+
+static void test_a_stranded_send_without_an_id_holds_only_its_owner_for_a_second(void **state)
+{
+    for (int offset = 1; offset < NET_MEMBERS; offset++) {
+        struct net *net = create();
+        struct net_call calls[CALLS], without_id, own[2], other[2];
+        int leader = net_await_leader(net);
+        int follower = (leader + offset) % NET_MEMBERS;
+        net_create_channel(net, leader);
+        disks[leader].is_hanging = true;
+        write_some(net, leader, calls);
+        net_hold(net, follower, leader, true);
+        send_as(net, follower, 7, &without_id, "");
+        send_as(net, follower, 7, &own[0], "own 0");
+        send_as(net, follower, 8, &other[0], "other 0");
+        for (int wait = 0; wait < 5000 && net_status(net, follower).raft.leader == leader; wait++) {
+            net_run(net, NS_PER_MS);
+        }
+        send_as(net, follower, 7, &own[1], "own 1");
+        send_as(net, follower, 8, &other[1], "other 1");
+        net_run(net, 300 * NS_PER_MS);
+        assert_int_equal(take_sequence(&other[0]), 1);
+        assert_int_equal(take_sequence(&other[1]), 2);
+        assert_false(without_id.is_done || own[0].is_done || own[1].is_done);
+        net_run(net, 900 * NS_PER_MS);
+        expect_unknown(&without_id);
+        assert_int_equal(take_sequence(&own[0]), 3);
+        assert_int_equal(take_sequence(&own[1]), 4);
+
+        disks[leader].is_hanging = false;
+        net_hold(net, follower, leader, false);
+        expect_answers(net, calls);
+        net_destroy(net);
+    }
+}
+
+static void test_a_command_whose_repetition_could_undo_a_later_one_is_not_repeated(void **state)
 {
     struct net *net = create();
     struct net_call calls[CALLS], refused, send, setting;
@@ -208,19 +258,15 @@ static void test_a_command_whose_repetition_could_undo_a_later_one_is_not_recall
     refused.request.may_repeat = setting.request.may_repeat = true;
     net_run(net, 900 * NS_PER_MS);
     assert_false(send.is_done);
-    net_run(net, 600 * NS_PER_MS);
+    net_run(net, 1100 * NS_PER_MS);
+    expect_unknown(&refused);
     assert_int_equal(take_sequence(&send), 1);
-    assert_false(refused.is_done);
-    assert_false(setting.is_done);
+    assert_true(setting.is_done);
+    assert_int_equal(setting.request.outcome, NODE_OK);
+    net_finish_call(&setting);
 
     disks[leader].is_hanging = false;
     expect_answers(net, calls);
-    net_run(net, 500 * NS_PER_MS);
-    assert_int_equal(refused.request.result.outcome, COMMAND_CHANNEL_NOT_FOUND);
-    assert_true(setting.is_done);
-    assert_int_equal(setting.request.outcome, NODE_OK);
-    net_finish_call(&refused);
-    net_finish_call(&setting);
     net_destroy(net);
 }
 
@@ -371,7 +417,8 @@ int main(void)
         cmocka_unit_test(test_a_follower_acknowledges_nothing_that_is_still_being_written),
         cmocka_unit_test(test_a_leader_whose_disk_hangs_is_replaced_and_says_nothing_new),
         cmocka_unit_test(test_a_forwarded_message_does_not_wait_for_a_former_leaders_disk),
-        cmocka_unit_test(test_a_command_whose_repetition_could_undo_a_later_one_is_not_recalled),
+        cmocka_unit_test(test_a_command_whose_repetition_could_undo_a_later_one_is_not_repeated),
+        cmocka_unit_test(test_a_stranded_send_without_an_id_holds_only_its_owner_for_a_second),
         cmocka_unit_test(test_after_a_stall_no_commit_is_written_inline_for_a_minute),
         cmocka_unit_test(test_under_load_no_turn_waits_for_the_disk),
         cmocka_unit_test(test_under_load_the_log_has_a_spare_as_soon_as_it_begins_a_segment),
