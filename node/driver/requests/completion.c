@@ -21,6 +21,7 @@ void node_requests_finish(struct node *node)
     CHECK(list_is_empty(&node->requests.pending));
     CHECK(list_is_empty(&node->requests.waiting));
     CHECK(list_is_empty(&node->requests.released));
+    CHECK(list_is_empty(&node->requests.behind_stranded));
     node_windows_finish(node);
 }
 

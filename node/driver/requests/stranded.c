@@ -2,13 +2,6 @@
 #include "chat/command_type.h"
 #include "driver/node_internal.h"
 
-#include <string.h>
-
-static struct stranded_owner *owner_of(struct node *node, const struct node_request *request)
-{
-    return &node->stranded.owners[request->charge.owner % NODE_STRANDED_BUCKETS];
-}
-
 static bool is_stranded(const struct node *node, const struct node_request *request)
 {
     return request->forward_peer != node->leadership.leader;
@@ -23,64 +16,73 @@ static bool is_deduplicated_send(const struct node_request *request)
            (type->number == COMMAND_SEND_MESSAGE || type->number == COMMAND_SEND_MESSAGES);
 }
 
-static void classify_owners(struct node *node)
+static bool is_held(const struct node *node, const struct node_request *request)
 {
-    memset(node->stranded.owners, 0, sizeof(node->stranded.owners));
+    return request->window != NULL && request->window->stranded.held_pass == node->stranded.pass;
+}
+
+/* Then it has had its turn. Repeating a redundant reaction, for example, could undo its removal. */
+static bool precedes_stored(const struct node_request *request)
+{
+    const struct node_window *window = request->window;
+    return window != NULL && window->stranded.has_stored &&
+           (int64_t)(window->stranded.stored_id - request->forward_id) > 0;
+}
+
+static void mark_unsafe_owners(struct node *node)
+{
     LIST_FOR_EACH (link, &node->requests.forwarded) {
         const struct node_request *request = LIST_ENTRY(link, struct node_request, link);
-        if (is_stranded(node, request) && !is_deduplicated_send(request)) {
-            owner_of(node, request)->has_other_than_sends = true;
+        if (is_stranded(node, request) && request->window != NULL && !request->is_stored &&
+            !precedes_stored(request) && !is_deduplicated_send(request)) {
+            request->window->stranded.unsafe_pass = node->stranded.pass;
         }
     }
 }
 
-/* Once an entry of the new term is applied, is_stored is final. */
-static bool are_sends_due(const struct node *node)
+static bool is_overdue(const struct node *node)
 {
-    return node->now_ns >= node->core.order_until_ns &&
+    const uint64_t waited_ns = node->now_ns + NODE_ORDER_WAIT_NS - node->core.order_until_ns;
+    return waited_ns >= NODE_STRANDED_WAIT_NS && waited_ns >= 2 * node->options.election_timeout_ns;
+}
+
+static bool may_recall(struct node *node, const struct node_request *request)
+{
+    const bool has_unsafe =
+        request->window != NULL && request->window->stranded.unsafe_pass == node->stranded.pass;
+    /* Only once an entry of the new term is applied is it known what the former leader stored. */
+    return is_deduplicated_send(request) && !precedes_stored(request) &&
+           (!has_unsafe || is_overdue(node)) &&
            wal_term(node->wal, node->applied_index) == node->leadership.term;
 }
 
-static bool are_all_due(const struct node *node)
+/* Returns false if the command stays stranded. */
+static bool settle(struct node *node, struct node_request *request)
 {
-    const uint64_t waited_ns = node->now_ns + NODE_ORDER_WAIT_NS - node->core.order_until_ns;
-    return waited_ns >= NODE_STRANDED_WAIT_NS && waited_ns >= node->options.election_timeout_ns;
-}
-
-/* Returns false if the command stays stranded. Called for the latest command first. */
-static bool recall(struct node *node, struct node_request *request)
-{
-    struct stranded_owner *owner = owner_of(node, request);
-    const bool is_last_chance = are_all_due(node);
-    if (!is_last_chance && (owner->has_other_than_sends || !are_sends_due(node))) {
+    if (node->now_ns < node->core.order_until_ns) {
         return false;
     }
     if (request->is_stored) {
-        owner->has_later_stored = true;
         node_finish_stored(node, request);
-        return true;
-    }
-    /* It has had its turn. Repeating a redundant reaction, for example, could undo its removal. */
-    request->may_repeat = request->may_repeat && !owner->has_later_stored;
-    if (request->may_repeat) {
+    } else if (may_recall(node, request)) {
         request->is_unsure = true;
         list_remove(&request->link);
         node_insert_in_order(&node->requests.waiting, request); /* it keeps its deadline */
-        return true;
-    }
-    if (is_last_chance) {
+    } else if (is_overdue(node)) {
         node_finish_request(node, request, NODE_COMMIT_UNKNOWN);
+    } else {
+        return false;
     }
-    return is_last_chance;
+    return true;
 }
 
 static void release_held(struct node *node)
 {
-    struct list *link = node->requests.behind_stranded.prev;
+    struct list *link = node->requests.behind_stranded.next;
     while (link != &node->requests.behind_stranded) {
         struct node_request *request = LIST_ENTRY(link, struct node_request, link);
-        link = link->prev;
-        if (!owner_of(node, request)->is_held) {
+        link = link->next;
+        if (!is_held(node, request)) {
             list_remove(&request->link);
             node_insert_in_order(&node->requests.waiting, request);
         }
@@ -93,15 +95,19 @@ void node_settle_stranded(struct node *node)
         node->leadership.leader == RAFT_NO_MEMBER) {
         return;
     }
-    classify_owners(node);
+    node->stranded.pass++;
+    mark_unsafe_owners(node);
     bool is_settled = true;
     struct list *link = node->requests.forwarded.prev;
     while (link != &node->requests.forwarded) {
         struct node_request *request = LIST_ENTRY(link, struct node_request, link);
         link = link->prev;
-        if (is_stranded(node, request) && !recall(node, request)) {
-            owner_of(node, request)->is_held = true;
-            is_settled = false;
+        if (!is_stranded(node, request) || settle(node, request)) {
+            continue;
+        }
+        is_settled = false;
+        if (request->window != NULL && !precedes_stored(request)) {
+            request->window->stranded.held_pass = node->stranded.pass;
         }
     }
     release_held(node);
@@ -112,7 +118,7 @@ void node_settle_stranded(struct node *node)
 
 bool node_hold_behind_stranded(struct node *node, struct node_request *request)
 {
-    if (node->stranded.settled_term == node->leadership.term || !owner_of(node, request)->is_held) {
+    if (node->stranded.settled_term == node->leadership.term || !is_held(node, request)) {
         return false;
     }
     list_remove(&request->link);

@@ -2,28 +2,31 @@
  *
  * A command is stranded if it was forwarded to a node that no longer leads, and has no response.
  * It may have to be sent again, so its owner's later commands are held. A former leader whose disk
- * hangs keeps its streams open and responds to nothing, so stranded commands are recalled:
- * - after NODE_ORDER_WAIT_NS, if all of the owner's are sends with client message ids;
- * - otherwise after NODE_STRANDED_WAIT_NS or an election timeout, whichever is longer. Those that
- *   cannot be repeated then end with NODE_COMMIT_UNKNOWN. */
+ * hangs keeps its streams open and responds to nothing. So sends with client message ids are
+ * recalled and sent to the new leader: after NODE_ORDER_WAIT_NS, or once the owner has no other
+ * stranded command. Those others could take effect twice, and end with NODE_COMMIT_UNKNOWN.
+ *
+ * Commands without an owner are never held. */
 #ifndef RAFTOGRAM_DRIVER_STRANDED_H
 #define RAFTOGRAM_DRIVER_STRANDED_H
 
 #include "driver/node.h"
 
-#define NODE_STRANDED_WAIT_NS NS_PER_S
-/* Owners who share a bucket are treated as one. */
-#define NODE_STRANDED_BUCKETS 4096u
+/* From the change of leader, and at least two election timeouts. By then the streams of a node that
+ * is dead or cut off have ended, and node_peer_lost() has dealt with its commands. */
+#define NODE_STRANDED_WAIT_NS (2 * NS_PER_S)
 
+/* Part of the owner's window. */
 struct stranded_owner {
-    bool is_held : 1;
-    bool has_other_than_sends : 1;
-    bool has_later_stored : 1;
+    uint64_t held_pass;   /* the last pass that left a command which may be sent again */
+    uint64_t unsafe_pass; /* the last that found one which cannot be recalled */
+    bool has_stored;
+    uint64_t stored_id; /* of the last forward whose entry was applied here */
 };
 
 struct node_stranded {
     raft_term settled_term; /* nothing is stranded in it */
-    struct stranded_owner owners[NODE_STRANDED_BUCKETS];
+    uint64_t pass;          /* counts the passes of node_settle_stranded() over the forwards */
 };
 
 /* Recalls what is due, and releases the commands that were held behind it. Called every turn before

@@ -12,6 +12,7 @@
 
 #include "chat/hash_table.h"
 #include "driver/node.h"
+#include "driver/requests/stranded.h"
 
 /* In command_cost.weight. The last command that is let in may exceed it. */
 #define NODE_WINDOW_WEIGHT 4096u
@@ -47,6 +48,7 @@ struct node_window {
     uint64_t overrun;        /* recent weight beyond twice what the commands had entered with */
     uint64_t excess_bytes;   /* all that its commands have stored beyond their reservations */
     uint64_t unbilled_bytes; /* of those, by commands whose callers had stopped waiting */
+    struct stranded_owner stranded;
 };
 
 struct node_windows {

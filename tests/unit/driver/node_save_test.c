@@ -205,17 +205,18 @@ static void expect_unknown(struct net_call *call)
     net_finish_call(call);
 }
 
-static void test_a_stranded_send_without_an_id_holds_only_its_owner_for_a_second(void **state)
+static void test_a_stranded_send_without_an_id_holds_only_its_owner(void **state)
 {
     for (int offset = 1; offset < NET_MEMBERS; offset++) {
         struct net *net = create();
-        struct net_call calls[CALLS], without_id, own[2], other[2];
+        struct net_call calls[CALLS], ownerless, without_id, own[2], other[2];
         int leader = net_await_leader(net);
         int follower = (leader + offset) % NET_MEMBERS;
         net_create_channel(net, leader);
         disks[leader].is_hanging = true;
         write_some(net, leader, calls);
         net_hold(net, follower, leader, true);
+        net_call(net, follower, &ownerless, "y");
         send_as(net, follower, 7, &without_id, "");
         send_as(net, follower, 7, &own[0], "own 0");
         send_as(net, follower, 8, &other[0], "other 0");
@@ -224,11 +225,16 @@ static void test_a_stranded_send_without_an_id_holds_only_its_owner_for_a_second
         }
         send_as(net, follower, 7, &own[1], "own 1");
         send_as(net, follower, 8, &other[1], "other 1");
+        struct net_call elsewhere;
+        net_call(net, NET_MEMBERS - leader - follower, &elsewhere, "z");
         net_run(net, 300 * NS_PER_MS);
         assert_int_equal(take_sequence(&other[0]), 1);
         assert_int_equal(take_sequence(&other[1]), 2);
+        assert_true(elsewhere.is_done);
+        net_finish_call(&elsewhere);
         assert_false(without_id.is_done || own[0].is_done || own[1].is_done);
-        net_run(net, 900 * NS_PER_MS);
+        net_run(net, 1900 * NS_PER_MS);
+        expect_unknown(&ownerless);
         expect_unknown(&without_id);
         assert_int_equal(take_sequence(&own[0]), 3);
         assert_int_equal(take_sequence(&own[1]), 4);
@@ -256,14 +262,16 @@ static void test_a_command_whose_repetition_could_undo_a_later_one_is_not_repeat
     net_send_message(net, follower, &send, "one");
     net_call(net, follower, &setting, "y");
     refused.request.may_repeat = setting.request.may_repeat = true;
-    net_run(net, 900 * NS_PER_MS);
-    assert_false(send.is_done);
-    net_run(net, 1100 * NS_PER_MS);
-    expect_unknown(&refused);
+    refused.request.charge = send.request.charge = setting.request.charge =
+        (struct node_charge){.owner = 7, .estimate = 1};
+    net_run(net, 1500 * NS_PER_MS);
     assert_int_equal(take_sequence(&send), 1);
-    assert_true(setting.is_done);
-    assert_int_equal(setting.request.outcome, NODE_OK);
-    net_finish_call(&setting);
+    assert_false(refused.is_done || setting.is_done);
+    const raft_index last_index = net_status(net, follower).raft.last_index;
+    net_run(net, 1500 * NS_PER_MS);
+    expect_unknown(&refused);
+    expect_unknown(&setting);
+    assert_int_equal(net_status(net, follower).raft.last_index, last_index);
 
     disks[leader].is_hanging = false;
     expect_answers(net, calls);
@@ -418,7 +426,7 @@ int main(void)
         cmocka_unit_test(test_a_leader_whose_disk_hangs_is_replaced_and_says_nothing_new),
         cmocka_unit_test(test_a_forwarded_message_does_not_wait_for_a_former_leaders_disk),
         cmocka_unit_test(test_a_command_whose_repetition_could_undo_a_later_one_is_not_repeated),
-        cmocka_unit_test(test_a_stranded_send_without_an_id_holds_only_its_owner_for_a_second),
+        cmocka_unit_test(test_a_stranded_send_without_an_id_holds_only_its_owner),
         cmocka_unit_test(test_after_a_stall_no_commit_is_written_inline_for_a_minute),
         cmocka_unit_test(test_under_load_no_turn_waits_for_the_disk),
         cmocka_unit_test(test_under_load_the_log_has_a_spare_as_soon_as_it_begins_a_segment),
