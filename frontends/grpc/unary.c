@@ -1,4 +1,5 @@
 /* The unary methods of dispatch: one request, one answer or status. */
+#include "base/prefetch.h"
 #include "grpc_internal.h"
 
 struct unary_call {
@@ -10,7 +11,10 @@ struct unary_call {
 /* Server's thread. */
 static void complete(struct net_task *post)
 {
-    dispatch_complete(&CONTAINER_OF(post, struct unary_call, complete)->dispatch);
+    struct unary_call *unary = CONTAINER_OF(post, struct unary_call, complete);
+    prefetch_object(unary, sizeof(*unary));
+    h2_call_prefetch(unary->call.stream);
+    dispatch_complete(&unary->dispatch);
 }
 
 /* Node's thread. */

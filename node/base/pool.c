@@ -1,6 +1,8 @@
 /* A list of free blocks under a lock. */
 #include "base/pool.h"
 
+#include "base/prefetch.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,7 +20,9 @@ void *pool_take(struct pool *pool)
         pool->free = block->next;
         pool->free_count--;
     }
+    const struct pool_block *next = pool->free;
     pthread_mutex_unlock(&pool->lock);
+    prefetch_object(next, pool->size);
     return block != NULL ? memset(block, 0, pool->size) : calloc(1, pool->size);
 }
 

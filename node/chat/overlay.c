@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/prefetch.h"
 #include "base/references.h"
 #include "chat/chat.h"
 
@@ -423,6 +424,7 @@ int overlay_append_message(struct overlay *overlay, struct overlay_channel *chan
     if (rc != 0) {
         return rc;
     }
+    prefetch_ahead(&active->messages[active->message_count], 2 * CACHE_LINE_BYTES, 1);
     active->messages[active->message_count++] = row;
     channel->state = *state;
     channel->run_count++;

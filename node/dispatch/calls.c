@@ -1,5 +1,6 @@
 /* Unary calls: from the handler through the node and a reader to the answer. */
 #include "base/errors.h"
+#include "base/prefetch.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/login/account_status.h"
 
@@ -174,6 +175,8 @@ void dispatch_complete(struct dispatch_call *call)
 {
     struct work *work = call->work;
     const struct method_row *handler = call->method->row;
+    prefetch_object(work, sizeof(*work));
+    prefetch_object(call->request, call->method->input->sizeof_message);
     if (work->is_denied) {
         dispatch_finish_work(work, NULL);
     } else if (handler->read == NULL || work->request.outcome != NODE_OK) {

@@ -330,7 +330,11 @@ static void take_inbox(struct node *node)
     }
     follow_leader(node);
     while ((link = list_pop_front(&requests)) != NULL) {
-        node_admit(node, LIST_ENTRY(link, struct node_request, link));
+        struct node_request *request = LIST_ENTRY(link, struct node_request, link);
+        node_prefetch_request(&requests, requests.next);
+        prefetch_object(request->command,
+                        request->command_size <= NODE_GATHER_BYTES_MAX ? request->command_size : 0);
+        node_admit(node, request);
     }
 }
 

@@ -5,6 +5,7 @@
 #include "base/base64.h"
 #include "base/check.h"
 #include "base/errors.h"
+#include "base/prefetch.h"
 #include "base/references.h"
 #include "base/unconst.h"
 
@@ -493,6 +494,11 @@ struct pool h2_calls = POOL(struct h2_call);
 void h2_call_ref(struct h2_call *call)
 {
     atomic_fetch_add_explicit(&call->references, 1, memory_order_relaxed);
+}
+
+void h2_call_prefetch(const struct h2_call *call)
+{
+    prefetch_object(call, sizeof(*call));
 }
 
 void h2_call_unref(struct h2_call *call)

@@ -1,5 +1,6 @@
 /* nghttp2's allocator. The calls of one read allocate together and free together, far more blocks
  * than the C library keeps at hand, so a server keeps its own. */
+#include "base/prefetch.h"
 #include "h2/h2_internal.h"
 
 #include <malloc.h>
@@ -25,6 +26,7 @@ static void *take(size_t size, void *context)
     }
     blocks->kept[index] = block->next;
     blocks->counts[index]--;
+    prefetch_object(block->next, size);
     return block;
 }
 

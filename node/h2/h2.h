@@ -240,6 +240,8 @@ void h2_call_end_turn(struct h2_call *call);
 /* References keep the object, not the call, alive for other threads. */
 void h2_call_ref(struct h2_call *call);
 void h2_call_unref(struct h2_call *call);
+/* Shortly before the response to a call that has waited. */
+void h2_call_prefetch(const struct h2_call *call);
 
 #define H2_TURNS_MAX 4
 

@@ -2,6 +2,7 @@
 #include "net/net_internal.h"
 
 #include "base/clock.h"
+#include "base/prefetch.h"
 
 /* A timer that fires this late finds a process that was stopped. Its connection may have input that
  * arrived in time, so the timer waits for GRACE_NS. */
@@ -70,6 +71,7 @@ void net_run_tasks(struct net_loop *loop)
     list_splice_back(&tasks, &loop->tasks);
     struct list *link;
     while ((link = list_pop_front(&tasks)) != NULL) {
+        prefetch(tasks.next);
         run_task(link, NULL);
     }
 }

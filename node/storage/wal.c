@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/errors.h"
+#include "base/prefetch.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -505,6 +506,9 @@ int wal_read(struct wal *wal, uint64_t index, struct wal_entry *out)
     if (slot->cached == NULL) {
         return read_from_disk(wal, index, slot, out);
     }
+    /* The next entry is usually read next, and follows this one in memory. */
+    prefetch_ahead(slot, 2 * CACHE_LINE_BYTES, 1);
+    prefetch_ahead(slot->cached, slot->length, 4 * CACHE_LINE_BYTES);
     *out = (struct wal_entry){
         .index = index,
         .term = slot->term,

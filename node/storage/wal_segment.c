@@ -597,13 +597,18 @@ int wal_segment_prepare(struct wal *wal, const struct wal_batch *batch, struct w
         return wal_segment_prepare_roll(wal, batch, false, place);
     }
     struct wal_segment *current = &wal->segments[wal->segment_count - 1];
-    uint32_t entries_offset = build_body(wal, batch);
-    if (buf_failed(&wal->body)) {
-        return ERR_NOMEM;
+    struct bytes body = batch->entries;
+    uint32_t entries_offset = 0;
+    if (batch->has_floor || batch->has_hard_state) {
+        entries_offset = build_body(wal, batch);
+        if (buf_failed(&wal->body)) {
+            return ERR_NOMEM;
+        }
+        body = buf_bytes(&wal->body);
     }
     struct frame_header header = next_header(wal, batch);
     buf_reset(&wal->frame);
-    wal_frame_encode(&header, buf_bytes(&wal->body), &wal->frame);
+    wal_frame_encode(&header, body, &wal->frame);
     if (buf_failed(&wal->frame)) {
         return ERR_NOMEM;
     }

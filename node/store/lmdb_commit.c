@@ -19,7 +19,7 @@
  * that goes it looks at three: the message's own, and two client ids. */
 enum { SWEEP_ROWS_A_MESSAGE = 4, SWEEP_ROWS = 256 };
 enum { FREEING_STEPS = 3, FREEING_ROWS = 4096 }; /* after a commit that did not fit */
-enum { PREFETCH_MESSAGES = 8, PREFETCH_BYTES = 256, CACHE_LINE_BYTES = 64 };
+enum { PREFETCH_MESSAGES = 8, PREFETCH_BYTES = 256 };
 /* The part of the map that new rows never get. */
 enum { KEPT_SHARE = 32, KEPT_BYTES_MAX = 1 << 20 };
 
@@ -209,9 +209,7 @@ static int put_run(struct store_writer *writer, MDB_cursor *cursor, const struct
 /* Fetches what a short message has. A fetch beyond its end does no harm. */
 static void prefetch_message(const struct message *message)
 {
-    for (uintptr_t offset = 0; offset < PREFETCH_BYTES; offset += CACHE_LINE_BYTES) {
-        prefetch((const void *)((uintptr_t)message + offset));
-    }
+    prefetch_ahead(message, 0, PREFETCH_BYTES);
 }
 
 static int put_messages(struct store_writer *writer, const struct store_batch *batch)

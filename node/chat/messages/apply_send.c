@@ -147,6 +147,9 @@ int apply_send_to(struct chat *chat, struct overlay_channel *channel, const stru
     struct command_item item;
     struct client_id_digest client_id;
     digest_client_id(chat, command, &client_id);
+    if (command->client_message_id.size > 0) {
+        apply_expect_client_id(chat, channel, &client_id);
+    }
     channel->pins++;
     int rc = store_message(chat, channel, command->guard.subject, command, &client_id, &item,
                            &out->outcome);

@@ -113,6 +113,7 @@ int dedupe_add(struct dedupe *dedupe, uint64_t channel_number, const struct clie
         *slot = (struct dedupe_slot){hash_of(dedupe, &key), (uint32_t)++dedupe->count};
     }
     *entry_of(dedupe, slot) = (struct dedupe_entry){key, sequence, earlier};
+    prefetch_ahead(entry_of(dedupe, slot), 2 * CACHE_LINE_BYTES, 1);
     return 0;
 }
 

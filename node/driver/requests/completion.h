@@ -2,6 +2,7 @@
 #ifndef RAFTOGRAM_DRIVER_COMPLETION_H
 #define RAFTOGRAM_DRIVER_COMPLETION_H
 
+#include "base/prefetch.h"
 #include "driver/node.h"
 
 /* Requests completed in one turn, and requests between two looks at the clock. A turn ends early
@@ -28,6 +29,14 @@ struct node_requests {
     uint64_t next_order;
     uint64_t expire_at_ns; /* lower bound of all expires_ns */
 };
+
+/* `link` is in `requests`, or is its head. */
+static inline void node_prefetch_request(const struct list *requests, struct list *link)
+{
+    if (link != requests) {
+        prefetch_object(LIST_ENTRY(link, struct node_request, link), sizeof(struct node_request));
+    }
+}
 
 void node_requests_init(struct node *node);
 void node_requests_finish(struct node *node);

@@ -276,6 +276,7 @@ void node_entry_applied(struct node *node, raft_index index, raft_term term,
             node->proposals.applied_cost = request->proposed_cost;
             node->proposals.applied_file_cost = request->proposed_file_cost;
         }
+        node_prefetch_request(&node->requests.pending, request->link.next);
         if (!request->is_withheld) {
             keep_result(request, result);
         }
