@@ -181,6 +181,7 @@ struct node_request {
     uint64_t proposed_file_cost; /* the same of file commands */
     bool is_unsure;              /* sent to a leader that was lost; it may have been applied */
     bool is_withheld;            /* its entry is empty, and `result` is its refusal (first_use.h) */
+    bool may_recall;             /* while it is stranded (stranded.h) */
     bool is_watched;             /* forwarded; this node looks for its entry (repeats.c) */
     bool is_stored;              /* its entry was applied here: */
     uint32_t watch_hash;

@@ -51,10 +51,6 @@ void node_note_stored(struct node *node, struct bytes data, raft_term term,
         return; /* as if it had not been seen */
     }
     request->is_stored = true;
-    if (request->window != NULL) {
-        request->window->stranded.has_stored = true;
-        request->window->stranded.stored_id = request->forward_id;
-    }
     if (request->is_unsure) {
         node_finish_stored(node, request);
     }

@@ -1,5 +1,4 @@
 /* Commands that were forwarded to a former leader, and those that wait behind them. */
-#include "chat/command_type.h"
 #include "driver/node_internal.h"
 
 static bool is_stranded(const struct node *node, const struct node_request *request)
@@ -7,13 +6,23 @@ static bool is_stranded(const struct node *node, const struct node_request *requ
     return request->forward_peer != node->leadership.leader;
 }
 
-/* Other commands that may be repeated would take effect again. */
-static bool is_deduplicated_send(const struct node_request *request)
+/* A redundant reaction leaves no id behind, so its repetition could undo a later removal. */
+static bool has_only_messages(const struct node_request *request)
 {
-    const struct command_type *type =
-        command_type_of((struct bytes){request->command, request->command_size});
-    return request->may_repeat && type != NULL &&
-           (type->number == COMMAND_SEND_MESSAGE || type->number == COMMAND_SEND_MESSAGES);
+    struct command command;
+    if (command_decode((struct bytes){request->command, request->command_size}, &command) != 0) {
+        return false;
+    }
+    if (command.kind != COMMAND_SEND_MESSAGES) {
+        return command.kind == COMMAND_SEND_MESSAGE && command.message_kind == MESSAGE_PLAIN;
+    }
+    struct command_messages messages = command_messages_of(&command);
+    for (struct command message; command_messages_next(&messages, &message);) {
+        if (message.message_kind != MESSAGE_PLAIN) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static bool is_held(const struct node *node, const struct node_request *request)
@@ -21,20 +30,19 @@ static bool is_held(const struct node *node, const struct node_request *request)
     return request->window != NULL && request->window->stranded.held_pass == node->stranded.pass;
 }
 
-/* Then it has had its turn. Repeating a redundant reaction, for example, could undo its removal. */
-static bool precedes_stored(const struct node_request *request)
+static void classify(struct node *node)
 {
-    const struct node_window *window = request->window;
-    return window != NULL && window->stranded.has_stored &&
-           (int64_t)(window->stranded.stored_id - request->forward_id) > 0;
-}
-
-static void mark_unsafe_owners(struct node *node)
-{
+    const bool is_new_term = node->stranded.classified_term != node->leadership.term;
+    node->stranded.classified_term = node->leadership.term;
     LIST_FOR_EACH (link, &node->requests.forwarded) {
-        const struct node_request *request = LIST_ENTRY(link, struct node_request, link);
-        if (is_stranded(node, request) && request->window != NULL && !request->is_stored &&
-            !precedes_stored(request) && !is_deduplicated_send(request)) {
+        struct node_request *request = LIST_ENTRY(link, struct node_request, link);
+        if (!is_stranded(node, request)) {
+            continue;
+        }
+        if (is_new_term) {
+            request->may_recall = request->may_repeat && has_only_messages(request);
+        }
+        if (request->window != NULL && !request->is_stored && !request->may_recall) {
             request->window->stranded.unsafe_pass = node->stranded.pass;
         }
     }
@@ -46,14 +54,9 @@ static bool is_overdue(const struct node *node)
     return waited_ns >= NODE_STRANDED_WAIT_NS && waited_ns >= 2 * node->options.election_timeout_ns;
 }
 
-static bool may_recall(struct node *node, const struct node_request *request)
+static bool has_unsafe_owner(const struct node *node, const struct node_request *request)
 {
-    const bool has_unsafe =
-        request->window != NULL && request->window->stranded.unsafe_pass == node->stranded.pass;
-    /* Only once an entry of the new term is applied is it known what the former leader stored. */
-    return is_deduplicated_send(request) && !precedes_stored(request) &&
-           (!has_unsafe || is_overdue(node)) &&
-           wal_term(node->wal, node->applied_index) == node->leadership.term;
+    return request->window != NULL && request->window->stranded.unsafe_pass == node->stranded.pass;
 }
 
 /* Returns false if the command stays stranded. */
@@ -64,7 +67,7 @@ static bool settle(struct node *node, struct node_request *request)
     }
     if (request->is_stored) {
         node_finish_stored(node, request);
-    } else if (may_recall(node, request)) {
+    } else if (request->may_recall && (!has_unsafe_owner(node, request) || is_overdue(node))) {
         request->is_unsure = true;
         list_remove(&request->link);
         node_insert_in_order(&node->requests.waiting, request); /* it keeps its deadline */
@@ -96,7 +99,7 @@ void node_settle_stranded(struct node *node)
         return;
     }
     node->stranded.pass++;
-    mark_unsafe_owners(node);
+    classify(node);
     bool is_settled = true;
     struct list *link = node->requests.forwarded.prev;
     while (link != &node->requests.forwarded) {
@@ -106,7 +109,7 @@ void node_settle_stranded(struct node *node)
             continue;
         }
         is_settled = false;
-        if (request->window != NULL && !precedes_stored(request)) {
+        if (request->window != NULL) {
             request->window->stranded.held_pass = node->stranded.pass;
         }
     }

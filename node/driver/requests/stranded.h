@@ -2,9 +2,10 @@
  *
  * A command is stranded if it was forwarded to a node that no longer leads, and has no response.
  * It may have to be sent again, so its owner's later commands are held. A former leader whose disk
- * hangs keeps its streams open and responds to nothing. So sends with client message ids are
- * recalled and sent to the new leader: after NODE_ORDER_WAIT_NS, or once the owner has no other
- * stranded command. Those others could take effect twice, and end with NODE_COMMIT_UNKNOWN.
+ * hangs keeps its streams open and responds to nothing, so there are two limits:
+ * - Messages with client message ids are recalled and sent to the new leader after
+ *   NODE_ORDER_WAIT_NS, but not before their owner's other stranded commands have ended.
+ * - Those could take effect twice. They end with NODE_COMMIT_UNKNOWN after NODE_STRANDED_WAIT_NS.
  *
  * Commands without an owner are never held. */
 #ifndef RAFTOGRAM_DRIVER_STRANDED_H
@@ -18,15 +19,14 @@
 
 /* Part of the owner's window. */
 struct stranded_owner {
-    uint64_t held_pass;   /* the last pass that left a command which may be sent again */
+    uint64_t held_pass;   /* the last pass that left a command stranded */
     uint64_t unsafe_pass; /* the last that found one which cannot be recalled */
-    bool has_stored;
-    uint64_t stored_id; /* of the last forward whose entry was applied here */
 };
 
 struct node_stranded {
-    raft_term settled_term; /* nothing is stranded in it */
-    uint64_t pass;          /* counts the passes of node_settle_stranded() over the forwards */
+    raft_term settled_term;    /* nothing is stranded in it */
+    raft_term classified_term; /* of the last pass */
+    uint64_t pass;             /* counts the passes of node_settle_stranded() over the forwards */
 };
 
 /* Recalls what is due, and releases the commands that were held behind it. Called every turn before

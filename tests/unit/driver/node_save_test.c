@@ -257,6 +257,8 @@ static void test_a_command_whose_repetition_could_undo_a_later_one_is_not_repeat
     write_some(net, leader, calls);
     const struct command elsewhere = {.kind = COMMAND_SEND_MESSAGE,
                                       .channel_id = bytes_of_text("missing"),
+                                      .message_kind = MESSAGE_REACTION,
+                                      .target_sequence = 1,
                                       .client_message_id = bytes_of_text("zero")};
     net_call_command(net, follower, &refused, &elsewhere);
     net_send_message(net, follower, &send, "one");
