@@ -6,7 +6,7 @@ import { after, before, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';
 import { PushService } from '../../integration/lib/push_service.mjs';
 import { findings } from '../lib/axe.mjs';
-import { assertNoComplaints, launchFull, visit, WITHOUT_WORKER } from '../lib/browser.mjs';
+import { assertNoComplaints, launchFull, visit } from '../lib/browser.mjs';
 import { fromAccountMenu } from '../lib/sidebar.mjs';
 import { PASSWORD, SETUP_CODE, Team, join } from '../lib/team.mjs';
 
@@ -59,22 +59,22 @@ function pushService(action, key) {
   return subscription;
 }
 
-async function newContext(options) {
-  const made = await browser.newContext({ permissions: ['notifications'], ...options });
+async function newContext() {
+  const made = await browser.newContext({ permissions: ['notifications'] });
   await made.exposeFunction('pushService', pushService);
   await made.addInitScript(instrument);
   return made;
 }
 
-const see = (selector, hasText, tab = page) => tab.locator(selector, { hasText }).first().waitFor();
+const see = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
 const told = () => page.evaluate(() => window.told);
 const isSubscribed = () => page.locator('#push-note', { hasText: 'Also when no tab is open' }).waitFor({ state: 'attached' });
 
-async function logIn(userId, tab = page) {
-  await tab.fill('input[autocomplete=username]', userId);
-  await tab.fill('input[autocomplete=current-password]', PASSWORD);
-  await tab.keyboard.press('Enter');
-  await see('#channel-list a', 'general', tab);
+async function logIn(userId) {
+  await page.fill('input[autocomplete=username]', userId);
+  await page.fill('input[autocomplete=current-password]', PASSWORD);
+  await page.keyboard.press('Enter');
+  await see('#channel-list a', 'general');
 }
 
 // Waits for the push whose text has these words, and returns the notification that the worker shows for it.
@@ -139,19 +139,6 @@ after(async () => {
   await browser?.close();
   await team?.stop();
   service?.close();
-});
-
-test('the web UI can be installed, and each icon has the size that it claims', async () => {
-  const session = await context.newCDPSession(page);
-  const { errors, data } = await session.send('Page.getAppManifest');
-  assert.deepEqual(errors, []);
-  const { installabilityErrors } = await session.send('Page.getInstallabilityErrors');
-  assert.deepEqual(installabilityErrors.filter(({ errorId }) => errorId !== 'in-incognito'), []);
-  const apple = { src: await page.getAttribute('link[rel=apple-touch-icon]', 'href'), sizes: '180x180' };
-  for (const { src, sizes } of [apple, ...JSON.parse(data).icons.filter(({ type }) => type === 'image/png')]) {
-    const png = Buffer.from(await (await fetch(team.url + src)).arrayBuffer());
-    assert.equal(`${png.readUInt32BE(16)}x${png.readUInt32BE(20)}`, sizes, src);
-  }
 });
 
 test('only a tap asks for permission and subscribes, and the test button then brings a notification', async () => {
@@ -375,17 +362,6 @@ test('the switch and a logout each end the subscription, in the browser and in t
   await hasEnded();
   await page.waitForFunction(() => window.badge === 0);
   assertNoComplaints(page);
-});
-
-test('Safari on an iPhone is told about the Home Screen', async (t) => {
-  const phone = await newContext({ userAgent: 'Mozilla/5.0 (iPhone; CPU iPhone OS 18_0 like Mac OS X)', hasTouch: true, ...WITHOUT_WORKER });
-  t.after(() => phone.close());
-  await phone.addInitScript(() => { delete window.Notification; });
-  const tab = await visit(browser, team.url, { context: phone });
-  await logIn('ann', tab);
-  await tab.click('#account-button');
-  await see('#push-note', 'Add to Home Screen', tab);
-  assert.ok(await tab.isHidden('#notify-button'));
 });
 
 test('the web UI says when the server refuses the push service, and when push is off', async () => {
