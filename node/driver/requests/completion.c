@@ -55,9 +55,19 @@ static bool may_have_passed_guard(const struct node_request *request, enum node_
             (refusal == COMMAND_CHANNEL_NOT_FOUND || refusal == COMMAND_FORBIDDEN));
 }
 
+/* A repetition was refused, and this node has not yet applied what the first attempt did. */
+static bool is_refusal_unconfirmed(const struct node *node, const struct node_request *request,
+                                   enum node_outcome outcome)
+{
+    return request->is_unsure && outcome == NODE_OK && request->result.outcome != COMMAND_OK &&
+           request->index > node->applied_index;
+}
+
 void node_finish_request(struct node *node, struct node_request *request, enum node_outcome outcome)
 {
-    outcome = may_have_passed_guard(request, outcome) ? NODE_COMMIT_UNKNOWN : outcome;
+    if (may_have_passed_guard(request, outcome) || is_refusal_unconfirmed(node, request, outcome)) {
+        outcome = NODE_COMMIT_UNKNOWN;
+    }
     outcome = is_due_to_disk(node, outcome) ? NODE_DISK_FULL : outcome;
     /* An outcome that says "nothing was proposed" is true only for the last attempt. */
     bool is_unknown = request->is_unsure && outcome != NODE_OK && outcome != NODE_DEADLINE;

@@ -18,7 +18,7 @@ struct node_requests {
     struct list waiting;         /* commands that cannot be proposed or forwarded yet, in order */
     struct list pending;         /* proposed here, by index; all in one term */
     struct list forwarded;       /* sent to the leader, by link, in order of their ids */
-    struct list answered;        /* answered by the leader; repeats.c still checks `deduplicated` */
+    struct list answered;        /* answered by the leader; repeats.c still checks the result */
     struct list released;        /* held by their chain or window until now; to be admitted again */
     struct list behind_stranded; /* see stranded.h */
     struct list transfers;

@@ -12,7 +12,7 @@
  * - it was stamped when this node already had the call.
  *
  * The result of that entry is the result of the call, also if the answer is lost. An answer that
- * says "repeated" waits until this node has applied as far as the leader that gave it.
+ * says "repeated" or "refused" waits until this node has applied as far as the leader that gave it.
  *
  * This is nearly exact. An entry of another call with the same id and contents, which arrived at
  * the same time at another node, looks the same. Such calls are concurrent, so either may be the
@@ -66,7 +66,9 @@ void node_finish_stored(struct node *node, struct node_request *request)
 
 bool node_keep_answer(struct node *node, struct node_request *request, raft_index index)
 {
-    if (!request->is_unsure || !request->is_watched || !request->result.deduplicated ||
+    const bool has_no_effect =
+        request->result.deduplicated || request->result.outcome != COMMAND_OK;
+    if (!request->is_unsure || !request->is_watched || !has_no_effect ||
         index <= node->applied_index) {
         return false;
     }

@@ -280,6 +280,47 @@ static void test_a_command_whose_repetition_could_undo_a_later_one_is_not_repeat
     net_destroy(net);
 }
 
+/* The follower cannot apply the first attempt before the second one is refused. */
+static void repeat_into_a_deleted_channel(bool catches_up)
+{
+    struct net *net = create();
+    struct net_call calls[CALLS], send, deletion;
+    int leader = net_await_leader(net);
+    int follower = (leader + 1) % NET_MEMBERS;
+    int next = (leader + 2) % NET_MEMBERS;
+    net_create_channel(net, leader);
+    disks[follower].is_hanging = true;
+    write_some(net, leader, calls);
+    expect_answers(net, calls);
+    net_hold(net, leader, follower, true);
+    net_send_message(net, follower, &send, "one");
+    net_run(net, 20 * NS_PER_MS);
+    const struct command command = {.kind = COMMAND_DELETE_CHANNEL,
+                                    .channel_id = bytes_of_text("c")};
+    net_call_command(net, leader, &deletion, &command);
+    net_run(net, 20 * NS_PER_MS);
+    assert_true(deletion.is_done);
+    assert_int_equal(deletion.request.result.outcome, COMMAND_OK);
+    net_finish_call(&deletion);
+    assert_int_equal(net_hand_over(net, leader, next), NODE_OK);
+    net_run(net, catches_up ? 300 * NS_PER_MS : NODE_REQUEST_MAX_NS + NS_PER_S);
+    disks[follower].is_hanging = false;
+    net_run(net, 300 * NS_PER_MS);
+    if (catches_up) {
+        assert_int_equal(take_sequence(&send), 1);
+    } else {
+        expect_unknown(&send);
+    }
+    net_hold(net, leader, follower, false);
+    net_destroy(net);
+}
+
+static void test_a_stored_message_is_not_reported_as_refused_by_its_repetition(void **state)
+{
+    repeat_into_a_deleted_channel(true);
+    repeat_into_a_deleted_channel(false);
+}
+
 /* An inline write does not pass through `disks`, so it is not held up. */
 static bool writes_inline(struct net *net, int leader)
 {
@@ -428,6 +469,7 @@ int main(void)
         cmocka_unit_test(test_a_leader_whose_disk_hangs_is_replaced_and_says_nothing_new),
         cmocka_unit_test(test_a_forwarded_message_does_not_wait_for_a_former_leaders_disk),
         cmocka_unit_test(test_a_command_whose_repetition_could_undo_a_later_one_is_not_repeated),
+        cmocka_unit_test(test_a_stored_message_is_not_reported_as_refused_by_its_repetition),
         cmocka_unit_test(test_a_stranded_send_without_an_id_holds_only_its_owner),
         cmocka_unit_test(test_after_a_stall_no_commit_is_written_inline_for_a_minute),
         cmocka_unit_test(test_under_load_no_turn_waits_for_the_disk),
