@@ -111,7 +111,7 @@ void node_peer_lost(struct node *node, raft_member peer, const struct peer_unsen
         }
         if (unsent != NULL && request->forward_id - unsent->first < unsent->count) {
             requeue(node, request); /* it never left */
-        } else if (request->may_repeat) {
+        } else if (node_may_repeat_lost(request)) {
             finish_or_repeat(node, request);
         } else {
             node_finish_request(node, request, NODE_COMMIT_UNKNOWN);

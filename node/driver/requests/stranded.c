@@ -6,23 +6,45 @@ static bool is_stranded(const struct node *node, const struct node_request *requ
     return request->forward_peer != node->leadership.leader;
 }
 
-/* A redundant reaction leaves no id behind, so its repetition could undo a later removal. */
-static bool has_only_messages(const struct node_request *request)
+static uint32_t bit_of(unsigned message_kind)
+{
+    return UINT32_C(1) << message_kind % 32;
+}
+
+/* Returns a bit for the kind of each of its messages; 0 if it is no send. */
+static uint32_t kinds_of(const struct node_request *request)
 {
     struct command command;
     if (command_decode((struct bytes){request->command, request->command_size}, &command) != 0) {
-        return false;
+        return 0;
     }
     if (command.kind != COMMAND_SEND_MESSAGES) {
-        return command.kind == COMMAND_SEND_MESSAGE && command.message_kind == MESSAGE_PLAIN;
+        return command.kind == COMMAND_SEND_MESSAGE ? bit_of(command.message_kind) : 0;
     }
+    uint32_t kinds = 0;
     struct command_messages messages = command_messages_of(&command);
     for (struct command message; command_messages_next(&messages, &message);) {
-        if (message.message_kind != MESSAGE_PLAIN) {
-            return false;
-        }
+        kinds |= bit_of(message.message_kind);
     }
-    return true;
+    return kinds;
+}
+
+static void note_deletion(const struct node_request *request, uint32_t kinds)
+{
+    struct node_window *window = request->window;
+    if (window != NULL && (kinds & bit_of(MESSAGE_DELETE)) != 0 &&
+        request->order >= window->stranded.after_deletion) {
+        window->stranded.after_deletion = request->order + 1;
+    }
+}
+
+bool node_may_repeat_lost(const struct node_request *request)
+{
+    const uint32_t kinds = kinds_of(request);
+    note_deletion(request, kinds);
+    const bool may_undo = (kinds & bit_of(MESSAGE_REACTION)) != 0 && request->window != NULL &&
+                          request->order < request->window->stranded.after_deletion;
+    return request->may_repeat && (request->is_stored || !may_undo);
 }
 
 static bool is_held(const struct node *node, const struct node_request *request)
@@ -40,7 +62,9 @@ static void classify(struct node *node)
             continue;
         }
         if (is_new_term) {
-            request->may_recall = request->may_repeat && has_only_messages(request);
+            const uint32_t kinds = kinds_of(request);
+            note_deletion(request, kinds);
+            request->may_recall = request->may_repeat && kinds == bit_of(MESSAGE_PLAIN);
         }
         if (request->window != NULL && !request->is_stored && !request->may_recall) {
             request->window->stranded.unsafe_pass = node->stranded.pass;

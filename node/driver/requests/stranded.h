@@ -19,8 +19,9 @@
 
 /* Part of the owner's window. */
 struct stranded_owner {
-    uint64_t held_pass;   /* the last pass that left a command stranded */
-    uint64_t unsafe_pass; /* the last that found one which cannot be recalled */
+    uint64_t held_pass;      /* the last pass that left a command stranded */
+    uint64_t unsafe_pass;    /* the last that found one which cannot be recalled */
+    uint64_t after_deletion; /* the order that follows its last stranded or lost DELETE */
 };
 
 struct node_stranded {
@@ -35,5 +36,8 @@ void node_settle_stranded(struct node *node);
 /* Moves a waiting command to requests.behind_stranded if its owner has a stranded one. Returns
  * whether it did. */
 bool node_hold_behind_stranded(struct node *node, struct node_request *request);
+/* For the commands of a lost stream, the latest first. A redundant reaction leaves no id behind, so
+ * it is not repeated if its owner may have removed it since. */
+bool node_may_repeat_lost(const struct node_request *request);
 
 #endif

@@ -63,6 +63,44 @@ static void test_a_lost_forward_does_not_fall_behind_a_later_one(void **state)
     net_destroy(net);
 }
 
+static void test_a_lost_reaction_is_not_repeated_before_its_owners_deletion(void **state)
+{
+    const struct {
+        uint32_t owner;
+        uint8_t kind;
+        enum node_outcome outcome;
+    } sends[] = {
+        {7, MESSAGE_REACTION, NODE_COMMIT_UNKNOWN},
+        {8, MESSAGE_REACTION, NODE_OK},
+        {7, MESSAGE_DELETE, NODE_OK},
+        {7, MESSAGE_REACTION, NODE_OK},
+    };
+    struct net_call calls[4];
+    struct net *net = net_create();
+    int leader = net_await_leader(net);
+    int follower = follower_of(leader, 0);
+    net_hold(net, follower, leader, true);
+    for (size_t i = 0; i < 4; i++) {
+        const struct command command = {.kind = COMMAND_SEND_MESSAGE,
+                                        .channel_id = bytes_of_text("c"),
+                                        .message_kind = sends[i].kind,
+                                        .target_sequence = i + 1};
+        net_call_command(net, follower, &calls[i], &command);
+        calls[i].request.may_repeat = true;
+        calls[i].request.charge = (struct node_charge){.owner = sends[i].owner, .estimate = 1};
+    }
+    net_turn(net, follower);
+    net_cut(net, follower, leader);
+    net_turn(net, follower);
+    net_connect(net, follower, leader);
+    net_run(net, 200 * NS_PER_MS);
+    for (size_t i = 0; i < 4; i++) {
+        net_finish_call(&calls[i]);
+        assert_int_equal(calls[i].request.outcome, sends[i].outcome);
+    }
+    net_destroy(net);
+}
+
 /* The old leader's entries are overwritten: it sends them on before what came later. */
 static void test_overwritten_commands_go_before_later_ones(void **state)
 {
@@ -361,6 +399,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_command_is_applied_and_answered),
         cmocka_unit_test(test_a_lost_forward_does_not_fall_behind_a_later_one),
+        cmocka_unit_test(test_a_lost_reaction_is_not_repeated_before_its_owners_deletion),
         cmocka_unit_test(test_overwritten_commands_go_before_later_ones),
         cmocka_unit_test(test_commands_behind_the_new_leaders_log_are_known_to_be_lost),
         cmocka_unit_test(test_a_forward_that_is_refused_does_not_fall_behind_a_later_one),
