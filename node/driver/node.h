@@ -131,7 +131,7 @@ struct node_request {
     enum node_request_kind kind;
     uint64_t deadline_ns; /* monotonic; UINT64_MAX: NODE_REQUEST_MAX_NS from now */
     bool may_forward;     /* COMMAND: a follower sends it to the leader */
-    bool may_repeat;      /* COMMAND: applying it twice is harmless (it has a client message id) */
+    bool may_repeat;      /* COMMAND: it may be sent again if its response is lost (stranded.h) */
     bool needs_learners;  /* COMMAND that is not forwarded: they too must understand its format */
     /* READ: a follower answers NODE_NOT_LEADER; a failure is NODE_NO_QUORUM at once */
     bool is_leader_only;
@@ -183,6 +183,8 @@ struct node_request {
     bool is_withheld;            /* its entry is empty, and `result` is its refusal (first_use.h) */
     bool may_recall;             /* while it is stranded (stranded.h) */
     bool is_watched;             /* forwarded; this node looks for its entry (repeats.c) */
+    bool has_missed_entries;     /* a snapshot has replaced some since then */
+    bool has_succeeded;          /* an equal command has, perhaps as a duplicate */
     bool is_stored;              /* its entry was applied here: */
     uint32_t watch_hash;
     struct node_request *watch_next;

@@ -55,12 +55,12 @@ static bool may_have_passed_guard(const struct node_request *request, enum node_
             (refusal == COMMAND_CHANNEL_NOT_FOUND || refusal == COMMAND_FORBIDDEN));
 }
 
-/* A repetition was refused, and this node has not yet applied what the first attempt did. */
+/* A repetition was refused, and this node has not seen what the first attempt did. */
 static bool is_refusal_unconfirmed(const struct node *node, const struct node_request *request,
                                    enum node_outcome outcome)
 {
     return request->is_unsure && outcome == NODE_OK && request->result.outcome != COMMAND_OK &&
-           request->index > node->applied_index;
+           (request->index > node->applied_index || request->has_missed_entries);
 }
 
 void node_finish_request(struct node *node, struct node_request *request, enum node_outcome outcome)

@@ -102,6 +102,9 @@ static void finish_or_repeat(struct node *node, struct node_request *request)
 
 void node_peer_lost(struct node *node, raft_member peer, const struct peer_unsent *unsent)
 {
+    if (peer == node->leadership.leader) {
+        node->stranded.caught_up_ns = node->now_ns + NODE_ORDER_WAIT_NS;
+    }
     struct list *link = node->requests.forwarded.prev;
     while (link != &node->requests.forwarded) {
         struct node_request *request = LIST_ENTRY(link, struct node_request, link);

@@ -287,6 +287,7 @@ void node_entry_applied(struct node *node, raft_index index, raft_term term,
 
 void node_drop_pending(struct node *node, raft_index index, raft_term term)
 {
+    node_note_missed_entries(node);
     while (!list_is_empty(&node->requests.pending)) {
         struct node_request *request =
             LIST_ENTRY(node->requests.pending.next, struct node_request, link);

@@ -23,25 +23,41 @@
 #include "base/check.h"
 #include "driver/node_internal.h"
 
-static bool is_own(const struct node_request *request, uint32_t hash, struct bytes data,
-                   raft_term term)
+/* Marks the requests with this command. Returns the one whose first attempt it is, or NULL. */
+static struct node_request *match_requests(struct node *node, struct bytes data, raft_term term,
+                                           bool has_stored)
 {
-    struct bytes command = {request->command, request->command_size};
-    return request->watch_hash == hash && !request->is_stored && term >= request->forward_term &&
-           command_is_same(command, data) && command_stamp_of(data) >= request->came_wall_ms;
+    const uint32_t hash = command_hash(data);
+    struct node_request *own = NULL;
+    for (struct node_request *request = *node_watch_bucket(node, hash); request != NULL;
+         request = request->watch_next) {
+        if (request->watch_hash != hash || request->is_stored ||
+            !command_is_same((struct bytes){request->command, request->command_size}, data)) {
+            continue;
+        }
+        request->has_succeeded = true;
+        if (!has_stored || term < request->forward_term) {
+            continue;
+        }
+        if (request->window != NULL && request->order > request->window->stranded.last_stored) {
+            request->window->stranded.last_stored = request->order;
+        }
+        if (own == NULL && command_stamp_of(data) >= request->came_wall_ms) {
+            own = request;
+        }
+    }
+    return own;
 }
 
 void node_note_stored(struct node *node, struct bytes data, raft_term term,
                       const struct command_result *result)
 {
-    if (node->watch.count == 0 || !command_result_has_stored(result)) {
+    if (node->watch.count == 0 || result->outcome != COMMAND_OK) {
         return;
     }
-    uint32_t hash = command_hash(data);
-    struct node_request *request = *node_watch_bucket(node, hash);
-    while (request != NULL && !is_own(request, hash, data, term)) {
-        request = request->watch_next;
-    }
+    const bool has_stored = command_result_has_stored(result);
+    struct node_request *request =
+        has_stored || result->deduplicated ? match_requests(node, data, term, has_stored) : NULL;
     if (request == NULL) {
         return;
     }

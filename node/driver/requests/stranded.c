@@ -103,13 +103,33 @@ static bool settle(struct node *node, struct node_request *request)
     return true;
 }
 
+/* A send that may have been refused, and was followed by another command of its owner. */
+static bool may_be_overtaken(const struct node_request *request)
+{
+    return request->is_unsure && !request->has_succeeded && request->window != NULL &&
+           request->order < request->window->stranded.last_watched &&
+           (command_is_of_kind(request->command, request->command_size, COMMAND_SEND_MESSAGE) ||
+            command_is_of_kind(request->command, request->command_size, COMMAND_SEND_MESSAGES));
+}
+
+/* True while this node has yet to apply what became of the earlier attempts. */
+static bool awaits_entries(const struct node *node, const struct node_request *request)
+{
+    return may_be_overtaken(request) &&
+           (wal_term(node->wal, node->applied_index) < node->leadership.term ||
+            (request->forward_peer == node->leadership.leader &&
+             node->now_ns < node->stranded.caught_up_ns));
+}
+
 static void release_held(struct node *node)
 {
     struct list *link = node->requests.behind_stranded.next;
     while (link != &node->requests.behind_stranded) {
         struct node_request *request = LIST_ENTRY(link, struct node_request, link);
         link = link->next;
-        if (!is_held(node, request)) {
+        if (awaits_entries(node, request)) {
+            request->window->stranded.held_pass = node->stranded.pass;
+        } else if (!is_held(node, request)) {
             list_remove(&request->link);
             node_insert_in_order(&node->requests.waiting, request);
         }
@@ -138,13 +158,22 @@ void node_settle_stranded(struct node *node)
         }
     }
     release_held(node);
-    if (is_settled) {
+    if (is_settled && list_is_empty(&node->requests.behind_stranded)) {
         node->stranded.settled_term = node->leadership.term;
     }
 }
 
 bool node_hold_behind_stranded(struct node *node, struct node_request *request)
 {
+    if (awaits_entries(node, request)) {
+        request->window->stranded.held_pass = node->stranded.pass;
+        node->stranded.settled_term = 0;
+    } else if (may_be_overtaken(request) &&
+               (request->order < request->window->stranded.last_stored ||
+                request->has_missed_entries)) {
+        node_finish_request(node, request, NODE_COMMIT_UNKNOWN);
+        return true;
+    }
     if (node->stranded.settled_term == node->leadership.term || !is_held(node, request)) {
         return false;
     }

@@ -13,12 +13,25 @@ void node_watch_forward(struct node *node, struct node_request *request)
         return;
     }
     request->is_watched = true;
+    if (request->window != NULL && request->order > request->window->stranded.last_watched) {
+        request->window->stranded.last_watched = request->order;
+    }
     request->forward_term = node->leadership.term;
     request->watch_hash = command_hash((struct bytes){request->command, request->command_size});
     struct node_request **bucket = node_watch_bucket(node, request->watch_hash);
     request->watch_next = *bucket;
     *bucket = request;
     node->watch.count++;
+}
+
+void node_note_missed_entries(struct node *node)
+{
+    for (uint32_t i = 0; i < NODE_WATCHED_BUCKETS; i++) {
+        for (struct node_request *request = node->watch.buckets[i]; request != NULL;
+             request = request->watch_next) {
+            request->has_missed_entries = true;
+        }
+    }
 }
 
 void node_unwatch_forward(struct node *node, struct node_request *request)

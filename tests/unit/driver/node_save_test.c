@@ -246,7 +246,7 @@ static void test_a_stranded_send_without_an_id_holds_only_its_owner(void **state
     }
 }
 
-static void test_a_command_whose_repetition_could_undo_a_later_one_is_not_repeated(void **state)
+static void strand_before_a_stored_message(enum message_kind kind)
 {
     struct net *net = create();
     struct net_call calls[CALLS], refused, send, setting;
@@ -257,7 +257,7 @@ static void test_a_command_whose_repetition_could_undo_a_later_one_is_not_repeat
     write_some(net, leader, calls);
     const struct command elsewhere = {.kind = COMMAND_SEND_MESSAGE,
                                       .channel_id = bytes_of_text("missing"),
-                                      .message_kind = MESSAGE_REACTION,
+                                      .message_kind = kind,
                                       .target_sequence = 1,
                                       .client_message_id = bytes_of_text("zero")};
     net_call_command(net, follower, &refused, &elsewhere);
@@ -278,6 +278,12 @@ static void test_a_command_whose_repetition_could_undo_a_later_one_is_not_repeat
     disks[leader].is_hanging = false;
     expect_answers(net, calls);
     net_destroy(net);
+}
+
+static void test_a_command_whose_repetition_could_undo_a_later_one_is_not_repeated(void **state)
+{
+    strand_before_a_stored_message(MESSAGE_PLAIN);
+    strand_before_a_stored_message(MESSAGE_REACTION);
 }
 
 /* The follower cannot apply the first attempt before the second one is refused. */
