@@ -348,6 +348,7 @@ static uint64_t next_turn_ns(const struct node *node)
     uint64_t next = least(node->core.deadline_ns, node->requests.expire_at_ns);
     next = least(next, node_push_ns(node));
     next = least(next, node_windows_due_ns(node));
+    next = least(next, node_stranded_due_ns(node));
     if (!list_is_empty(&node->reads.waiting) && node->leadership.leader != RAFT_NO_MEMBER) {
         next = least(next, node->core.read_retry_ns);
     }
@@ -427,6 +428,7 @@ uint64_t node_turn(struct node *node, uint64_t now_ns)
     }
     follow_leader(node);
     node_apply(node);
+    node_settle_stranded(node);
     node_look_for_progress(node);
     node_release_reads(node);
     node_publish_status(node); /* before done(), so that a caller who then asks sees it */

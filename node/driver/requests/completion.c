@@ -55,12 +55,13 @@ static bool may_have_passed_guard(const struct node_request *request, enum node_
             (refusal == COMMAND_CHANNEL_NOT_FOUND || refusal == COMMAND_FORBIDDEN));
 }
 
-/* A repetition was refused, and this node has not seen what the first attempt did. */
+/* A repetition was refused, and this node cannot rule out that the first attempt succeeded. */
 static bool is_refusal_unconfirmed(const struct node *node, const struct node_request *request,
                                    enum node_outcome outcome)
 {
     return request->is_unsure && outcome == NODE_OK && request->result.outcome != COMMAND_OK &&
-           (request->index > node->applied_index || request->has_missed_entries);
+           (request->index > node->applied_index || request->has_missed_entries ||
+            request->has_succeeded);
 }
 
 void node_finish_request(struct node *node, struct node_request *request, enum node_outcome outcome)

@@ -29,6 +29,7 @@ static struct node_request *match_requests(struct node *node, struct bytes data,
 {
     const uint32_t hash = command_hash(data);
     struct node_request *own = NULL;
+    const struct node_request *earliest = NULL;
     for (struct node_request *request = *node_watch_bucket(node, hash); request != NULL;
          request = request->watch_next) {
         if (request->watch_hash != hash || request->is_stored ||
@@ -39,12 +40,14 @@ static struct node_request *match_requests(struct node *node, struct bytes data,
         if (!has_stored || term < request->forward_term) {
             continue;
         }
-        if (request->window != NULL && request->order > request->window->stranded.last_stored) {
-            request->window->stranded.last_stored = request->order;
-        }
+        earliest = request;
         if (own == NULL && command_stamp_of(data) >= request->came_wall_ms) {
             own = request;
         }
+    }
+    if (earliest != NULL && earliest->window != NULL &&
+        earliest->order > earliest->window->stranded.last_stored) {
+        earliest->window->stranded.last_stored = earliest->order;
     }
     return own;
 }

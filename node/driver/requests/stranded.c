@@ -163,6 +163,13 @@ void node_settle_stranded(struct node *node)
     }
 }
 
+uint64_t node_stranded_due_ns(const struct node *node)
+{
+    const bool is_awaited = !list_is_empty(&node->requests.behind_stranded) &&
+                            node->now_ns < node->stranded.caught_up_ns;
+    return is_awaited ? node->stranded.caught_up_ns : UINT64_MAX;
+}
+
 bool node_hold_behind_stranded(struct node *node, struct node_request *request)
 {
     if (awaits_entries(node, request)) {

@@ -39,8 +39,10 @@ struct node_stranded {
 };
 
 /* Recalls what is due, and releases the commands that were held behind it. Called every turn before
- * commands are pushed, so at most a heartbeat interval late. */
+ * commands are pushed and after entries are applied, so at most a heartbeat interval late. */
 void node_settle_stranded(struct node *node);
+/* When the wait after a lost stream ends; UINT64_MAX: nothing waits for that. */
+uint64_t node_stranded_due_ns(const struct node *node);
 /* Moves a waiting command to requests.behind_stranded if its owner has a stranded one, or ends
  * it if it was overtaken. Returns whether it did either. */
 bool node_hold_behind_stranded(struct node *node, struct node_request *request);

@@ -120,6 +120,58 @@ static void test_after_a_snapshot_neither_a_refusal_nor_the_order_is_certain(voi
     net_destroy(scene.net);
 }
 
+static void test_held_sends_go_on_as_soon_as_the_new_term_is_applied(void **state)
+{
+    const struct scene scene = begin();
+    const struct node *node = scene.net->nodes[scene.follower].node;
+    const raft_index applied_index = node->applied_index;
+    struct net_call first, second;
+    net_hold(scene.net, scene.follower, scene.leader, true);
+    send_as(&scene, 7, &first, "first", 0);
+    send_as(&scene, 7, &second, "second", 0);
+    net_isolate(scene.net, scene.leader);
+    for (int i = 0; i < 5000 && node->applied_index == applied_index; i++) {
+        net_run(scene.net, NS_PER_MS);
+    }
+    assert_true(list_is_empty(&node->requests.behind_stranded));
+    net_run(scene.net, 10 * NS_PER_MS);
+    expect_stored(&first, 1, false);
+    expect_stored(&second, 2, false);
+    net_destroy(scene.net);
+}
+
+static void test_a_clients_own_retry_overtakes_nothing(void **state)
+{
+    const struct scene scene = begin();
+    struct net_call first, second, retry;
+    send_as(&scene, 7, &first, "first", 0);
+    net_hold(scene.net, scene.follower, scene.leader, true);
+    send_as(&scene, 7, &second, "second", 0);
+    send_as(&scene, 7, &retry, "first", 0);
+    lose_responses(&scene, LEADER_DEAD);
+    expect_stored(&first, 1, false);
+    expect_stored(&second, 2, false);
+    expect_stored(&retry, 1, true);
+    net_destroy(scene.net);
+}
+
+/* By the follower's clock, the entry is older than the call. */
+static void test_clock_skew_does_not_turn_a_stored_message_into_a_refusal(void **state)
+{
+    const struct scene scene = begin();
+    const struct command command = {.kind = COMMAND_DELETE_CHANNEL,
+                                    .channel_id = bytes_of_text("c")};
+    struct net_call send, deletion;
+    scene.net->nodes[scene.follower].wall_offset_ms += 500;
+    send_as(&scene, 7, &send, "first", 0);
+    net_call_command(scene.net, scene.leader, &deletion, &command);
+    net_run(scene.net, 10 * NS_PER_MS);
+    net_finish_call(&deletion);
+    lose_responses(&scene, LEADER_DEAD);
+    expect_unknown(&send);
+    net_destroy(scene.net);
+}
+
 static void test_repeated_settings_end_with_the_last_one(void **state)
 {
     for (enum loss loss = LEADER_DEAD; loss < LOSSES; loss++) {
@@ -148,6 +200,9 @@ int main(void)
         cmocka_unit_test(test_a_refused_message_is_not_stored_after_its_owners_later_one),
         cmocka_unit_test(test_a_duplicate_before_a_stored_message_still_succeeds),
         cmocka_unit_test(test_after_a_snapshot_neither_a_refusal_nor_the_order_is_certain),
+        cmocka_unit_test(test_held_sends_go_on_as_soon_as_the_new_term_is_applied),
+        cmocka_unit_test(test_a_clients_own_retry_overtakes_nothing),
+        cmocka_unit_test(test_clock_skew_does_not_turn_a_stored_message_into_a_refusal),
         cmocka_unit_test(test_repeated_settings_end_with_the_last_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
