@@ -303,6 +303,25 @@ void net_flush_dirty(struct net_loop *loop, bool may_use_ring)
     }
 }
 
+/* A socket becomes writable only when a third of its buffer is free, which may be over a megabyte.
+ * So a slow reader's progress shows only in the kernel's queue. */
+static bool is_stalled(struct net_connection *connection)
+{
+    const uint64_t now_ns = connection->loop->now_ns;
+    const uint64_t limit_ns = connection->protocol->stall_ms * NS_PER_MS;
+    int queued = 0;
+    if (limit_ns == 0) {
+        return false;
+    }
+    if (ioctl(connection->watcher.fd, SIOCOUTQ, &queued) == 0 &&
+        queued < connection->kernel_bytes) {
+        connection->drained_ns = now_ns;
+    }
+    connection->kernel_bytes = queued;
+    return now_ns - connection->progress_ns > limit_ns &&
+           now_ns - connection->drained_ns > limit_ns;
+}
+
 void net_close_stalled(struct net_loop *loop)
 {
     const struct budget *memory = loop->port->memory;
@@ -313,9 +332,7 @@ void net_close_stalled(struct net_loop *loop)
     while (link != &loop->blocked) {
         struct net_connection *connection = LIST_ENTRY(link, struct net_connection, blocked_link);
         link = link->next;
-        uint64_t stalled_ns = loop->now_ns - connection->progress_ns;
-        uint64_t limit_ns = connection->protocol->stall_ms * NS_PER_MS;
-        if ((limit_ns != 0 && stalled_ns > limit_ns) ||
+        if (is_stalled(connection) ||
             (connection->queued_bytes >= STALLED_BYTES_MIN &&
              net_must_reclaim(loop, net_owner(connection), connection->queued_ns,
                               connection->progress_ns))) {

@@ -3,6 +3,8 @@
 
 #include "net/net_internal.h"
 #include "net/send_ring.h"
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
 
 #define LARGE_BYTES (1u << 20) /* far more than a socket takes */
 
@@ -222,6 +224,35 @@ static void test_stall_ms_counts_from_the_last_progress(void **state)
     assert_true(HOLDS(stalled->closed == 1 && slow->closed == 0));
 }
 
+static int kernel_bytes(const struct peer *peer)
+{
+    int queued = 0;
+    CHECK(peer->closed == 0 && ioctl(net_descriptor(peer->net), SIOCOUTQ, &queued) == 0);
+    return queued;
+}
+
+static void test_a_reader_that_only_drains_the_kernels_buffer_is_not_stalled(void **state)
+{
+    bench.protocol.stall_ms = 3000;
+    start_port();
+    struct peer *slow = connect_peer();
+    const int fd = net_descriptor(slow->net);
+    const int large_bytes = LARGE_BYTES;
+    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &large_bytes, sizeof(int)), 0);
+    ON_LOOP(slow, net_lend(slow->net, pattern(0, 4 * LARGE_BYTES)));
+    settle();
+    /* The socket is now writable only when it is empty. */
+    assert_int_equal(setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){1}, sizeof(int)), 0);
+    pass_ms(2000);
+    int before = 0;
+    ON_LOOP(slow, before = kernel_bytes(slow));
+    uint8_t block[4096];
+    UNTIL((recv(slow->fd, block, sizeof(block), 0), HOLDS(kernel_bytes(slow) < before)));
+    pass_ms(2000);
+    assert_true(HOLDS(slow->closed == 0));
+    UNTIL((pass_ms(4000), HOLDS(slow->closed == 1)));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -237,6 +268,7 @@ int main(void)
         PLAIN(test_a_stalled_client_is_closed_only_while_memory_is_short),
         PLAIN(test_a_refused_charge_counts_as_short_memory_and_spares_small_queues),
         PLAIN(test_stall_ms_counts_from_the_last_progress),
+        PLAIN(test_a_reader_that_only_drains_the_kernels_buffer_is_not_stalled),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
