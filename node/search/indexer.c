@@ -183,7 +183,10 @@ static bool index_some(struct search *search)
     }
     atomic_fetch_add(&search->indexed_count, count);
     bool is_paused = !may_index || read_error != 0;
-    if (!atomic_exchange(&search->is_paused, is_paused) && is_paused) {
+    const bool was_paused = atomic_exchange(&search->is_paused, is_paused);
+    if (was_paused && !is_paused) {
+        log_info("search", "indexing has resumed", LOG_STR("event", "search_resumed"));
+    } else if (!was_paused && is_paused) {
         log_warn("search", "indexing is paused: searches miss new messages",
                  LOG_STR("event", "search_paused"),
                  LOG_STR("reason", read_error != 0 ? error_text(read_error)
@@ -223,11 +226,15 @@ void *indexer_run(void *context)
     pthread_mutex_lock(lock);
     while (!search->is_stopping) {
         search->is_woken = false;
+        search->pass++;
         serve_requests(search);
         pthread_mutex_unlock(lock);
         bool has_more = index_some(search);
         uint64_t until_ns = now() + INTERVAL_NS;
         pthread_mutex_lock(lock);
+        if (atomic_load(&search->is_paused)) {
+            search->paused_pass = search->pass;
+        }
         pthread_cond_broadcast(&search->changed);
         while (!has_more && !search->is_woken && thread_wait_until(&search->wake, lock, until_ns)) {
         }
