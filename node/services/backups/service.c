@@ -27,7 +27,8 @@ static void describe_series(const struct board *board, struct backups_report *ou
     message->series = out->series;
     message->is_encrypted = board->options.config->key_file[0] != '\0';
     message->verify_every_ms = board->options.config->verify_every_ns / NS_PER_MS;
-    message->last_verified_unix_ms = board->verified_ms;
+    const int64_t latest_ms = clock_wall_ms(clock_system()) + BACKUPS_CLOCK_SKEW_MS;
+    message->last_verified_unix_ms = board->verified_ms <= latest_ms ? board->verified_ms : 0;
     message->damaged_count = summary->damaged_count;
     message->histories = out->history_list;
     const size_t count = summary->history_count > 1 ? summary->history_count : 0;

@@ -6,6 +6,7 @@ import { mkdirSync, readFileSync, renameSync, rmSync, statSync, truncateSync, wr
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { attach } from '../lib/attachments.mjs';
+import { YEAR_MS, setClock } from '../lib/clock.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { metric } from '../lib/prometheus.mjs';
@@ -47,6 +48,17 @@ test('an idle node repairs the old object that all backups share, and a damaged 
   await restartWith(cluster, { verify_every: '7d' });
   assert.ok(await metric(node, 'raftogram_backup_last_verified_timestamp_seconds') >= Math.floor(lastVerifiedUnixMs / 1000));
   assert.match(await statusText(node), /last complete verification/);
+});
+
+test('a verification that a wrong clock has dated in the future does not count', async (t) => {
+  const [cluster, node] = await create(t, { verify_every: '1s' });
+  await change(cluster, node);
+  setClock(node, YEAR_MS);
+  await restartWith(cluster, { verify_every: '1s' });
+  await untilStatus('a pass', cluster, node, (status) => Number(status.lastVerifiedUnixMs) > Date.now() + YEAR_MS / 2);
+  await restartWith(cluster, { verify_every: '7d' });
+  setClock(node, 0);
+  await until('the date to be dropped', async () => await metric(node, 'raftogram_backup_last_verified_timestamp_seconds') === 0);
 });
 
 test('a backup that cannot be repaired shows until it is pruned, and is tried only once', async (t) => {
