@@ -523,7 +523,7 @@ print(connection.getresponse().status)`;
       const { body, opened, response } = beginUpload(node, 'a', { headers: ann });
       await opened;
       body.write(BYTES);
-      const [next] = cluster.followersOf(cluster.knownLeader).filter((other) => other !== node);
+      const [next] = cluster.followersOf(await cluster.leader()).filter((other) => other !== node);
       await team.call(ann, 'TransferLeadership', { targetNodeId: next.id });
       body.write(BYTES);
       await cluster.kill(next.index);
