@@ -7,6 +7,7 @@
 #include "cli/text.h"
 #include "cluster/differences.h"
 #include "cluster/statuses.h"
+#include "cluster/warnings.h"
 #include "raftogram/v1/cluster.pb-c.h"
 #include "verbs.h"
 #include "json/json.h"
@@ -62,6 +63,16 @@ static const char *role_of(const struct node *node)
 static bool is_reached(const struct node *node)
 {
     return strcmp(role_of(node), "unreachable") != 0;
+}
+
+static bool is_refused_by(const struct node *nodes, size_t count, const char *id)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(nodes[i].id, id) == 0) {
+            return warnings_is_refusal(nodes[i].answer);
+        }
+    }
+    return false;
 }
 
 /* ---- the table ---- */
@@ -171,22 +182,6 @@ static void print_missing_replicas(const struct node *nodes, size_t count)
     buf_finish(&line);
 }
 
-/* The table shows such a node as an ordinary follower. */
-static void print_nodes_without_quorum(const struct node *nodes, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        const struct node_answer *answer = nodes[i].answer;
-        if (answer != NULL && answer->status != NULL && !answer->status->has_quorum) {
-            struct buf id = {0};
-            text_append_printable(&id, bytes_of_text(nodes[i].id));
-            printf(
-                "%s: OUT OF TOUCH: it is starting, hangs or is cut off; see its /readyz?verbose\n",
-                buf_text(&id));
-            buf_finish(&id);
-        }
-    }
-}
-
 /* Each node checks the bucket by itself. */
 static void print_missing_objects(const struct node *nodes, size_t count)
 {
@@ -260,7 +255,8 @@ static void print_status(const struct node *nodes, size_t count,
     text_append_printable(&line, bytes_of_text(leader_id != NULL ? leader_id : best->node_id));
     if (leader_id != NULL) {
         printf("has a quorum, led by %s\n", buf_text(&line));
-        print_nodes_without_quorum(nodes, count);
+    } else if (best->has_quorum && is_refused_by(nodes, count, best->leader_id)) {
+        printf("%s hears a leader, which does not show its status\n", buf_text(&line));
     } else if (best->has_quorum) {
         printf("NO LEADER answers here, but %s hears one: give its address in -addr\n",
                buf_text(&line));
@@ -268,6 +264,9 @@ static void print_status(const struct node *nodes, size_t count,
         printf("has NO QUORUM: there is NO LEADER\n");
     }
     buf_finish(&line);
+    for (size_t i = 0; i < count; i++) {
+        warnings_print(nodes[i].id, nodes[i].answer, leader_id != NULL);
+    }
     print_missing_replicas(nodes, count);
     differences_print(choose_comparison(nodes, count, best));
     print_missing_objects(nodes, count);
@@ -444,6 +443,7 @@ const struct verb verb_status = {
             "  CONTACT   time since the leader heard of the node; never: not since the start\n"
             "  VERSION   the node's version, and after a + its commit\n"
             "\n"
+            "Lines below the table warn of full disks, expiring certificates and wrong clocks.\n"
             "Each node that has tls.acme adds a line on its certificate, and on failed orders.\n"
             "SETTINGS DIFFER names configuration keys that must be the same on all nodes, and\n"
             "groups the nodes by their values.\n"

@@ -208,8 +208,8 @@ int init_pair_read_ca(const char *certificate_path, const char *key_path, struct
         return EXIT_REFUSED;
     }
     if (X509_cmp_current_time(X509_get0_notAfter(out->certificate)) <= 0) {
-        complain("%s: the CA has expired; check this machine's clock, or replace the CA (see "
-                 "Rotation in docs/operate/security.md)",
+        complain("%s: the CA has expired; check this machine's clock, or extend the CA (see "
+                 "Renewing certificates in docs/operate/security.md)",
                  certificate_path);
         return EXIT_REFUSED;
     }

@@ -3,6 +3,7 @@
 #ifndef RAFTOGRAM_BASE_METRIC_H
 #define RAFTOGRAM_BASE_METRIC_H
 
+#include "base/buf.h"
 #include "base/list.h"
 
 #include <stdbool.h>
@@ -46,6 +47,9 @@ struct metric_source {
     size_t size; /* of the structure that read() fills; at most METRIC_FIGURES_BYTES_MAX */
     /* Fills the structure. Runs on a loop of the HTTP port; must not block for long. */
     void (*read)(void *context, void *figures);
+    /* Optional. Appends a line, with its newline, for each figure that needs an operator. Runs on
+     * any thread. */
+    void (*warn)(void *context, struct buf *lines);
     void *context;
 };
 

@@ -13,6 +13,7 @@
 #include "daemon/check.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/digests.h"
+#include "daemon/expiry.h"
 #include "daemon/guard.h"
 #include "daemon/isolated.h"
 #include "provider/provider.h"
@@ -121,6 +122,15 @@ static void read_figures(void *context, void *out)
     };
 }
 
+static void warn(void *context, struct buf *lines)
+{
+    const struct daemon *daemon = context;
+    daemon_describe_expiry(daemon, lines);
+    if (atomic_load(&daemon->reload.is_rejected)) {
+        buf_append_text(lines, "CONFIGURATION REJECTED: see its log before the next restart\n");
+    }
+}
+
 static void offer_metrics(struct daemon *daemon)
 {
     daemon->reload.metrics = (struct metric_source){
@@ -128,6 +138,7 @@ static void offer_metrics(struct daemon *daemon)
         .row_count = sizeof(rows) / sizeof(rows[0]),
         .size = sizeof(struct reload_figures),
         .read = read_figures,
+        .warn = warn,
         .context = daemon,
     };
     dispatch_add_metrics(daemon->dispatch, &daemon->reload.metrics);
@@ -389,7 +400,9 @@ static void *run_reloads(void *context)
     struct daemon_reload *state = &daemon->reload;
     bool is_auth_changed = false;
     int rc = 0; /* of the last reload */
+    struct expiry_log expiry = {0};
     while (!atomic_load(&state->is_ending)) {
+        daemon_log_expiry(daemon, &expiry);
         sleep_at_bell(state, LOOK_INTERVAL_NS);
         const bool is_early = rc == ERR_BUSY; /* a certificate was not valid yet: try it again */
         bool has_changed = is_early || daemon_stamp_files(daemon) != state->stamp ||

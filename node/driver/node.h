@@ -401,6 +401,7 @@ struct node_status {
     int64_t log_time_ms;     /* up to NODE_CLOCK_REPORT_NS old; 0: unknown */
     uint64_t trash_ms;       /* as in its options */
     int64_t clock_offset_ms; /* this node's wall clock minus the cluster's */
+    uint32_t wrong_clocks;   /* as in node_clocks */
     bool is_standing_still;  /* for NODE_STILL_TIMEOUTS: it is not ready and refuses reads */
     bool is_ready;           /* a leader is known; this node has caught up and is not draining */
     bool is_caught_up;

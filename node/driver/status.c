@@ -31,6 +31,7 @@ static bool is_caught_up(const struct node *node, const struct raft_status *stat
            node->progress.heard_term == status->term &&
            node->now_ns <=
                node->progress.heard_ns + NODE_STILL_TIMEOUTS * node->options.election_timeout_ns &&
+           node->applied_index >= node->progress.missed_index &&
            node->applied_index + lag_max >= node->progress.heard_commit;
 }
 
@@ -62,6 +63,7 @@ void node_publish_status(struct node *node)
         .log_time_ms = node->clocks.log_time_ms,
         .trash_ms = node->options.trash_ms,
         .clock_offset_ms = node->clocks.offset_ms,
+        .wrong_clocks = node->clocks.wrong_clocks,
         .is_standing_still = node->progress.is_still,
         .is_draining = node->drain.is_active,
         .is_store_damaged = node->leadership.is_store_damaged,

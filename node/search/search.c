@@ -43,6 +43,14 @@ static void read_stats(void *context, void *figures)
     };
 }
 
+static void warn(void *context, struct buf *lines)
+{
+    const struct search *search = context;
+    if (atomic_load(&search->is_paused)) {
+        buf_append_text(lines, "SEARCH PAUSED: new messages are not found; its log says why\n");
+    }
+}
+
 struct metric_source *search_metrics(struct search *search)
 {
     return &search->metrics;
@@ -61,6 +69,7 @@ int search_open(const struct search_options *options, struct search **out)
         .row_count = sizeof(metric_rows) / sizeof(metric_rows[0]),
         .size = sizeof(struct search_stats),
         .read = read_stats,
+        .warn = warn,
         .context = search,
     };
     scheduler_init(&search->scheduler);

@@ -280,8 +280,10 @@ type StatusResponse struct {
 	// Configuration keys that must be the same on all nodes, and are not. Compares the values in effect on this node and
 	// on the members that it is connected to, except those before version 0.3.0.
 	ConfigDifferences []*ConfigDifference `protobuf:"bytes,22,rep,name=config_differences,json=configDifferences,proto3" json:"config_differences,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// What needs an operator on this node, such as a full disk: at most 16 lines. The wording may change.
+	Warnings      []string `protobuf:"bytes,23,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
@@ -473,6 +475,13 @@ func (x *StatusResponse) GetBackups() *BackupsStatus {
 func (x *StatusResponse) GetConfigDifferences() []*ConfigDifference {
 	if x != nil {
 		return x.ConfigDifferences
+	}
+	return nil
+}
+
+func (x *StatusResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
 	}
 	return nil
 }
@@ -2897,7 +2906,7 @@ const file_raftogram_v1_cluster_proto_rawDesc = "" +
 	"\thttp_addr\x18\x03 \x01(\tR\bhttpAddr\x12\x1d\n" +
 	"\n" +
 	"is_replica\x18\x04 \x01(\bR\tisReplica\"\x0f\n" +
-	"\rStatusRequest\"\xd9\x06\n" +
+	"\rStatusRequest\"\xf5\x06\n" +
 	"\x0eStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x1b\n" +
@@ -2926,7 +2935,8 @@ const file_raftogram_v1_cluster_proto_rawDesc = "" +
 	"\x06commit\x18\x13 \x01(\tR\x06commit\x125\n" +
 	"\aupgrade\x18\x14 \x01(\v2\x1b.raftogram.v1.UpgradeStatusR\aupgrade\x125\n" +
 	"\abackups\x18\x15 \x01(\v2\x1b.raftogram.v1.BackupsStatusR\abackups\x12M\n" +
-	"\x12config_differences\x18\x16 \x03(\v2\x1e.raftogram.v1.ConfigDifferenceR\x11configDifferencesB\t\n" +
+	"\x12config_differences\x18\x16 \x03(\v2\x1e.raftogram.v1.ConfigDifferenceR\x11configDifferences\x12\x1a\n" +
+	"\bwarnings\x18\x17 \x03(\tR\bwarningsB\t\n" +
 	"\aobjects\"U\n" +
 	"\x10ConfigDifference\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +

@@ -7,21 +7,28 @@ void node_progress_init(struct node *node)
     node->progress.heard_leader = RAFT_NO_MEMBER;
 }
 
+static bool was_away(const struct node *node)
+{
+    const struct node_progress *progress = &node->progress;
+    return progress->is_unmatched || progress->heard_leader == RAFT_NO_MEMBER ||
+           node->now_ns > progress->heard_ns + node->options.election_timeout_ns;
+}
+
 /* While a member needs a snapshot, its heartbeats name no entry. After a silence it may need one,
  * unless its log reaches the leader's request. */
 static bool is_unmatched(const struct node *node, const struct raft_message *message)
 {
-    const struct node_progress *progress = &node->progress;
     raft_index prev_index = message->append_request.prev_index;
-    bool was_away = progress->is_unmatched || progress->heard_leader == RAFT_NO_MEMBER ||
-                    node->now_ns > progress->heard_ns + node->options.election_timeout_ns;
     return (prev_index == 0 && message->append_request.count == 0) ||
-           (was_away && prev_index > wal_last_index(node->wal));
+           (was_away(node) && prev_index > wal_last_index(node->wal));
 }
 
 void node_note_heard(struct node *node, raft_member from, const struct raft_message *message)
 {
     if (message->term >= node->progress.heard_term) {
+        if (was_away(node)) {
+            node->progress.missed_index = message->append_request.commit;
+        }
         node->progress.is_unmatched = is_unmatched(node, message);
         node->progress.heard_leader = from;
         node->progress.heard_term = message->term;
@@ -73,10 +80,11 @@ void node_look_for_progress(struct node *node)
     node->is_changed = true;
     if (is_still) {
         log_warn("node", "this node applies nothing while the other nodes do",
-                 LOG_STR("reason", why_still(node)), LOG_U64("applied_index", node->applied_index),
+                 LOG_STR("event", "apply_stalled"), LOG_STR("reason", why_still(node)),
+                 LOG_U64("applied_index", node->applied_index),
                  LOG_U64("commit_index", node_known_commit(node)));
     } else {
-        log_info("node", "this node applies entries again",
+        log_info("node", "this node applies entries again", LOG_STR("event", "apply_resumed"),
                  LOG_U64("applied_index", node->applied_index));
     }
 }

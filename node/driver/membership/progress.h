@@ -14,6 +14,7 @@ struct node_progress {
     raft_index heard_commit; /* commit index in it */
     uint64_t heard_ns;       /* its arrival */
     bool is_unmatched;       /* the leader cannot append to this node's log yet */
+    raft_index missed_index; /* committed while this node was away, in entries of any size */
     raft_index still_index;  /* applied_index at still_since_ns */
     uint64_t still_since_ns; /* 0: everything known to be committed is applied */
     bool is_still;

@@ -221,6 +221,7 @@ static void send_report(struct node *node, raft_member to, int64_t own_ms)
 /* Warns at intervals while a member's clock is wrong, and reports once that it is right again. */
 static void log_offset(struct node *node, raft_member member, int64_t offset_ms, bool is_wrong)
 {
+    node->clocks.wrong_clocks |= (uint32_t)is_wrong << member;
     uint64_t *warned_ns = &node->clocks.warned_ns[member];
     if (!is_wrong && *warned_ns != 0) {
         *warned_ns = 0;
@@ -294,6 +295,7 @@ void node_clocks_turn(struct node *node)
         return;
     }
     node->clocks.report_ns = node->now_ns + NODE_CLOCK_REPORT_NS;
+    node->clocks.wrong_clocks = 0;
     int64_t elapsed_ms;
     int64_t own_ms = read_own(node, &elapsed_ms);
     if (is_only_voter(node)) {

@@ -48,6 +48,7 @@ struct node_clocks {
     int64_t log_time_ms;   /* 0: unknown */
     int64_t correction_ms; /* log time minus this node's clock */
     int64_t offset_ms;     /* this node's clock minus the median of all that it hears */
+    uint32_t wrong_clocks; /* the members that it warns of, a bit each */
 };
 
 void node_clocks_init(struct node *node);

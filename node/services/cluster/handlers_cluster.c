@@ -3,6 +3,7 @@
 #include "base/unconst.h"
 #include "base/version.h"
 #include "dispatch/handler.h"
+#include "dispatch/warnings.h"
 #include "services/agreement/agreement.h"
 #include "services/backups/backups.h"
 #include "services/cluster/cluster_state.h"
@@ -74,7 +75,16 @@ static void status_applied(struct work *work)
         work_finish_with_error(work, rc);
         return;
     }
-    dispatch_finish_work(work, &response.base);
+    struct dispatch_warnings warnings;
+    rc = dispatch_list_warnings(work->dispatch, &warnings);
+    response.n_warnings = warnings.count;
+    response.warnings = warnings.lines;
+    if (rc != 0) {
+        work_finish_with_error(work, rc);
+    } else {
+        dispatch_finish_work(work, &response.base);
+    }
+    buf_finish(&warnings.text);
     free(differences);
 }
 

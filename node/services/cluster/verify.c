@@ -62,6 +62,15 @@ static void read_figures(void *context, void *out)
     pthread_mutex_unlock(&verify->lock);
 }
 
+static void warn(void *context, struct buf *lines)
+{
+    struct verify_figures figures;
+    read_figures(context, &figures);
+    if (figures.is_different) {
+        buf_append_text(lines, "STATE DIFFERS between nodes: run raftogramctl verify\n");
+    }
+}
+
 void dispatch_verify_init(struct dispatch *dispatch)
 {
     struct dispatch_verify *verify = &cluster_state_of(dispatch)->verify;
@@ -72,6 +81,7 @@ void dispatch_verify_init(struct dispatch *dispatch)
         .row_count = sizeof(verify_metrics) / sizeof(verify_metrics[0]),
         .size = sizeof(struct verify_figures),
         .read = read_figures,
+        .warn = warn,
         .context = verify,
     };
     dispatch_add_metrics(dispatch, &verify->metrics);

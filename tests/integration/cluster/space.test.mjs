@@ -138,6 +138,7 @@ describe('at limits.store_size', { concurrency: 2 }, () => {
     await until('6 MiB to be written', async () => (await client.send(large('a'))).sequence >= 100, { every: 0 });
     await until('it to be full', async () => (await statusOf(small)).is_store_full);
     await small.process.event('store_commit_failed');
+    assert.deepEqual((await ctl(cluster, 'status')).stdout.match(/^\S+(?=: DISK FULL)/gm), [small.id]);
     const [error] = await once(cluster.client(small).cluster.Backup({}).resume(), 'error');
     assert.equal(errorDetails(error).info.reason, 'DISK_FULL');
     await purge(client, 'a');

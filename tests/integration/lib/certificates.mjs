@@ -7,7 +7,7 @@ const openssl = (...args) => execFileSync('openssl', args, { stdio: ['ignore', '
 const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
 
 export class Authority {
-  // With `parent`, an intermediate CA that lives `days`.
+  // With `parent`, an intermediate CA.
   constructor(dir, name = 'ca', { parent, days = 10, constraints = 'CA:TRUE' } = {}) {
     this.dir = dir;
     this.name = name;
@@ -17,7 +17,7 @@ export class Authority {
       parent.sign(name, 'basicConstraints=critical,CA:TRUE\nkeyUsage=critical,keyCertSign\n', days);
       return;
     }
-    openssl('req', '-x509', ...newKey, '-keyout', this.key, '-out', this.cert, '-subj', `/CN=${name}`, '-days', '10',
+    openssl('req', '-x509', ...newKey, '-keyout', this.key, '-out', this.cert, '-subj', `/CN=${name}`, '-days', `${days}`,
       '-addext', `basicConstraints=critical,${constraints}`, '-addext', 'keyUsage=critical,keyCertSign');
   }
 

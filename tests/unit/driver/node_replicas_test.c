@@ -138,6 +138,24 @@ static void test_a_replica_holds_the_log_after_its_snapshot_while_it_gains(void 
     net_destroy(scene.net);
 }
 
+static void test_a_node_that_was_away_is_ready_only_with_all_that_it_missed(void **state)
+{
+    struct scene scene = {.net = net_create()};
+    scene.leader = net_await_leader(scene.net);
+    const int away = (scene.leader + 1) % NET_MEMBERS;
+    net_isolate(scene.net, away);
+    write_thousands(&scene, 6);
+    net_run(scene.net, 2 * NS_PER_S);
+    net_rejoin(scene.net, away);
+    for (int i = 0; i < 1000 && !net_status(scene.net, away).is_ready; i++) {
+        net_run(scene.net, NS_PER_MS);
+    }
+    assert_true(net_status(scene.net, away).is_ready);
+    assert_int_equal(net_status(scene.net, away).applied_index,
+                     net_status(scene.net, scene.leader).applied_index);
+    net_destroy(scene.net);
+}
+
 /* This network delivers no snapshots. */
 static void test_a_replica_that_needs_a_snapshot_is_never_ready(void **state)
 {
@@ -173,6 +191,7 @@ int main(void)
         cmocka_unit_test(test_a_member_that_cannot_read_the_log_is_not_promoted),
         cmocka_unit_test(test_a_frozen_replica_holds_the_log_only_for_an_election_timeout),
         cmocka_unit_test(test_a_replica_holds_the_log_after_its_snapshot_while_it_gains),
+        cmocka_unit_test(test_a_node_that_was_away_is_ready_only_with_all_that_it_missed),
         cmocka_unit_test(test_a_replica_that_needs_a_snapshot_is_never_ready),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -144,6 +144,7 @@ class StatusResponse(_message.Message):
     UPGRADE_FIELD_NUMBER: _builtins.int
     BACKUPS_FIELD_NUMBER: _builtins.int
     CONFIG_DIFFERENCES_FIELD_NUMBER: _builtins.int
+    WARNINGS_FIELD_NUMBER: _builtins.int
     node_id: _builtins.str
     role: _builtins.str
     """leader, follower or candidate"""
@@ -192,6 +193,10 @@ class StatusResponse(_message.Message):
         on the members that it is connected to, except those before version 0.3.0.
         """
 
+    @_builtins.property
+    def warnings(self) -> _containers.RepeatedScalarFieldContainer[_builtins.str]:
+        """What needs an operator on this node, such as a full disk: at most 16 lines. The wording may change."""
+
     def __init__(
         self,
         *,
@@ -217,10 +222,11 @@ class StatusResponse(_message.Message):
         upgrade: Global___UpgradeStatus | None = ...,
         backups: Global___BackupsStatus | None = ...,
         config_differences: _abc.Iterable[Global___ConfigDifference] | None = ...,
+        warnings: _abc.Iterable[_builtins.str] | None = ...,
     ) -> None: ...
     _HasFieldArgType: _TypeAlias = _typing.Literal["acme", b"acme", "backups", b"backups", "missing_object_count", b"missing_object_count", "objects", b"objects", "upgrade", b"upgrade"]  # noqa: Y015
     def HasField(self, field_name: _HasFieldArgType) -> _builtins.bool: ...
-    _ClearFieldArgType: _TypeAlias = _typing.Literal["acme", b"acme", "applied_index", b"applied_index", "backups", b"backups", "cluster_id", b"cluster_id", "commit", b"commit", "commit_index", b"commit_index", "config_differences", b"config_differences", "first_index", b"first_index", "has_quorum", b"has_quorum", "is_bucket_unowned", b"is_bucket_unowned", "is_replica", b"is_replica", "last_index", b"last_index", "leader_id", b"leader_id", "members", b"members", "missing_object_count", b"missing_object_count", "node_id", b"node_id", "objects", b"objects", "role", b"role", "snapshot_index", b"snapshot_index", "term", b"term", "upgrade", b"upgrade", "uptime_seconds", b"uptime_seconds", "version", b"version"]  # noqa: Y015
+    _ClearFieldArgType: _TypeAlias = _typing.Literal["acme", b"acme", "applied_index", b"applied_index", "backups", b"backups", "cluster_id", b"cluster_id", "commit", b"commit", "commit_index", b"commit_index", "config_differences", b"config_differences", "first_index", b"first_index", "has_quorum", b"has_quorum", "is_bucket_unowned", b"is_bucket_unowned", "is_replica", b"is_replica", "last_index", b"last_index", "leader_id", b"leader_id", "members", b"members", "missing_object_count", b"missing_object_count", "node_id", b"node_id", "objects", b"objects", "role", b"role", "snapshot_index", b"snapshot_index", "term", b"term", "upgrade", b"upgrade", "uptime_seconds", b"uptime_seconds", "version", b"version", "warnings", b"warnings"]  # noqa: Y015
     def ClearField(self, field_name: _ClearFieldArgType) -> None: ...
     _WhichOneofReturnType_objects: _TypeAlias = _typing.Literal["missing_object_count"]  # noqa: Y015
     _WhichOneofArgType_objects: _TypeAlias = _typing.Literal["objects", b"objects"]  # noqa: Y015
