@@ -110,7 +110,7 @@ struct irc_client {
     char send_prefix[24]; /* of its client message ids; "" until its first send */
 
     bool is_pinged;
-    uint64_t heard_ns; /* its last line; before registration, its arrival */
+    uint64_t heard_ns; /* its last line or progress; before registration, its arrival */
     uint64_t tick_ns;  /* when subscriptions or marks need a look */
 
     struct feed feed;

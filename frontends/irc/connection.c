@@ -84,6 +84,9 @@ static void on_timeout(void *state)
     }
     if (irc_now_ns(client) < irc_silent_until_ns(client)) {
         irc_set_deadline(client);
+    } else if (client->is_registered && net_check_backlog(client->net) && client->is_pinged) {
+        client->heard_ns = irc_now_ns(client);
+        irc_set_deadline(client);
     } else if (!client->is_registered || client->is_pinged) {
         irc_close(client, client->is_pinged ? "Ping timeout" : "Registration timeout");
     } else {

@@ -84,7 +84,11 @@ static void on_timeout(void *state)
     if (ws->close_code == 0) {
         ws_login_on_timer(ws, now);
     }
-    if (ws->is_ping_sent && !ws->is_paused && now >= ws->ping_sent_ns + WS_PONG_WAIT_NS) {
+    const bool is_pong_late =
+        ws->is_ping_sent && !ws->is_paused && now >= ws->ping_sent_ns + WS_PONG_WAIT_NS;
+    if (is_pong_late && net_check_backlog(ws->net)) {
+        ws->ping_sent_ns = now;
+    } else if (is_pong_late) {
         /* The client is dead, or does not follow RFC 6455, 5.5.2; in that case it can read the
          * reason. */
         ws_close(ws, WS_CLOSE_POLICY, "pings were not answered", true);

@@ -147,6 +147,7 @@ static void write_control_frames(struct ws *ws)
         ws->is_ping_due = false;
         ws->is_ping_sent = true;
         ws->ping_sent_ns = ws_now_ns(ws);
+        (void)net_check_backlog(ws->net);
         ws_engine_write_ping(&ws->engine);
     }
 }

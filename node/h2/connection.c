@@ -162,13 +162,17 @@ static void on_timeout(void *state)
     struct h2_connection *connection = state;
     uint64_t now_ns = h2_now_ns(connection->server);
     if (now_ns >= silence_limit_ns(connection)) {
-        if (!connection->is_greeted || connection->pinged_ns != 0) {
+        const bool is_receiving =
+            !connection->server->options.is_for_peers && net_check_backlog(connection->net);
+        if (!connection->is_greeted || (connection->pinged_ns != 0 && !is_receiving)) {
             net_close(connection->net);
             return;
         }
+        if (connection->pinged_ns == 0) {
+            (void)nghttp2_submit_ping(connection->session, NGHTTP2_FLAG_NONE, NULL);
+            h2_connection_mark(connection);
+        }
         connection->pinged_ns = now_ns;
-        (void)nghttp2_submit_ping(connection->session, NGHTTP2_FLAG_NONE, NULL);
-        h2_connection_mark(connection);
     }
     connection->is_watched = false;
     net_set_deadline(connection->net, silence_limit_ns(connection));

@@ -131,6 +131,10 @@ bool net_flush(struct net_connection *connection);
 size_t net_unsent(const struct net_connection *connection);
 /* True if the client has received all output, also what the kernel has taken. A system call. */
 bool net_is_drained(const struct net_connection *connection);
+/* True if output was waiting in the kernel at the last call, and the client has received some
+ * since. Call it before a ping, and when the response is late: the ping may be behind megabytes.
+ * A system call. */
+bool net_check_backlog(struct net_connection *connection);
 /* Asks for `writable`. */
 void net_wake(struct net_connection *connection);
 /* Asks for the input that `data` has left. */

@@ -58,9 +58,11 @@ struct net_connection {
     uint64_t progress_ns;     /* when the socket last took bytes, or began to refuse them */
     uint64_t linger_end_ns;   /* see net_extend_linger() */
     uint64_t costly_until_ns; /* its reads wait for their turn until then */
+    uint64_t acked_bytes;     /* at the last net_check_backlog() */
     uint64_t drained_ns;      /* while it is blocked: when kernel_bytes last fell */
     int kernel_bytes;         /* unacknowledged in the socket, at the last tick */
     uint32_t owner;           /* 0: its address */
+    bool had_backlog;         /* with acked_bytes */
     /* Set on arrival. */
     uint64_t born_ns;
     uint32_t address_hash;

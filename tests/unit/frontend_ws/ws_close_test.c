@@ -294,6 +294,23 @@ static void test_pings_without_a_response_end_with_1008_and_the_connection(void 
     UNTIL((receive(fixture.peer), fixture.peer->has_eof));
 }
 
+static void test_a_ping_behind_a_backlog_is_late_only_after_the_backlog(void **state)
+{
+    const int large_bytes = 4 << 20;
+    const int fd = net_descriptor(fixture.ws->net);
+    assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &large_bytes, sizeof(int)), 0);
+    ON_LOOP(fixture.peer, respond(pattern(0, 300u << 10)));
+    pass_ms(WS_IDLE_PING_NS / NS_PER_MS + 750);
+    AWAIT(fixture.ws->is_ping_sent);
+    struct bytes payload;
+    assert_int_equal(read_frame(&payload), TEXT);
+    expect_frame(PING, "raftogram");
+    pass_ms(WS_PONG_WAIT_NS / NS_PER_MS + 1000);
+    expect_nothing();
+    pass_ms(WS_PONG_WAIT_NS / NS_PER_MS + 1000);
+    expect_close(1008, "pings were not answered");
+}
+
 static void test_any_byte_counts_as_the_response_to_a_ping(void **state)
 {
     static const uint8_t empty_pong[] = {PONG, 0x80, 0, 0, 0, 0};
@@ -353,6 +370,7 @@ int main(void)
         ON_SOCKET(test_a_message_has_10_s_while_others_make_memory_short),
         ON_SOCKET(test_a_message_is_not_late_while_the_node_does_not_read),
         ON_SOCKET(test_pings_without_a_response_end_with_1008_and_the_connection),
+        ON_SOCKET(test_a_ping_behind_a_backlog_is_late_only_after_the_backlog),
         ON_SOCKET(test_any_byte_counts_as_the_response_to_a_ping),
         ON_SOCKET(test_each_ping_has_its_pong),
         ON_SOCKET(test_the_first_code_stays),
