@@ -26,7 +26,9 @@ bool warnings_is_refusal(const struct node_answer *answer)
 void warnings_print(const char *node_id, const struct node_answer *answer, bool has_leader)
 {
     if (warnings_is_refusal(answer)) {
-        print_line(node_id, "REFUSES a credential that others accept: ", answer->answer.message);
+        print_line(node_id, "REFUSES this caller, unlike other nodes: ", answer->answer.message);
+    } else if (answer != NULL && answer->answer.is_wrong_port) {
+        print_line(node_id, "CANNOT BE ASKED: it ", answer->answer.message);
     }
     if (answer == NULL || answer->status == NULL) {
         return;

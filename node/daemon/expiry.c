@@ -22,8 +22,8 @@ static void describe(const char *key, int64_t expires_ms, struct buf *lines)
         return;
     }
     (void)strftime(date, sizeof(date), "%Y-%m-%d %H:%M UTC", &parts);
-    buf_printf(lines, "CERTIFICATE %s %s: renew %s or its issuer, or new connections %s\n",
-               left_ms > 0 ? "EXPIRES" : "EXPIRED", date, key, left_ms > 0 ? "will fail" : "fail");
+    buf_printf(lines, "CERTIFICATE %s %s: renew %s, or its CA's certificate\n",
+               left_ms > 0 ? "EXPIRES" : "EXPIRED", date, key);
 }
 
 void daemon_describe_expiry(const struct daemon *daemon, struct buf *lines)

@@ -17,14 +17,16 @@ static void describe_node(const struct node_status *node, struct buf *lines)
         buf_append_text(lines, "DIVERGED from the leader: run raftogramctl verify\n");
     }
     if (node->is_standing_still) {
-        buf_append_text(lines, "STALLED: it applies no entries; see its /readyz?verbose\n");
+        buf_append_text(
+            lines, "BEHIND: it receives a snapshot, or is stuck; see apply_stalled in its log\n");
     }
 }
 
 static void describe_clocks(const struct node_status *node, raft_member self, struct buf *lines)
 {
     if (raft_has(node->wrong_clocks, self)) {
-        buf_append_text(lines, "CLOCK JUMPED ahead: correct it before the next restart\n");
+        buf_append_text(lines,
+                        "CLOCK JUMPED ahead: correct it, or restart the node if it is right\n");
     }
     size_t count = 0;
     RAFT_FOR_EACH (member, node->wrong_clocks) {

@@ -26,7 +26,14 @@ static bool is_unmatched(const struct node *node, const struct raft_message *mes
 void node_note_heard(struct node *node, raft_member from, const struct raft_message *message)
 {
     if (message->term >= node->progress.heard_term) {
+        /* After a pause, the first messages are old ones from the socket's buffer. */
         if (was_away(node)) {
+            node->progress.returned_ns = node->now_ns;
+        }
+        if (node->now_ns < node->progress.returned_ns + node->options.election_timeout_ns &&
+            (was_away(node) ||
+             message->append_request.commit >
+                 message->append_request.prev_index + message->append_request.count)) {
             node->progress.missed_index = message->append_request.commit;
         }
         node->progress.is_unmatched = is_unmatched(node, message);

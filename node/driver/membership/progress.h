@@ -15,6 +15,7 @@ struct node_progress {
     uint64_t heard_ns;       /* its arrival */
     bool is_unmatched;       /* the leader cannot append to this node's log yet */
     raft_index missed_index; /* committed while this node was away, in entries of any size */
+    uint64_t returned_ns;    /* when it heard a leader again */
     raft_index still_index;  /* applied_index at still_since_ns */
     uint64_t still_since_ns; /* 0: everything known to be committed is applied */
     bool is_still;

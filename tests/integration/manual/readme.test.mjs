@@ -164,10 +164,17 @@ describe('the documents', () => {
   test('the three hosts of security.md, step by step', async () => {
     const { type, used } = await secureHosts();
     assert.match(used.stdout, /led by node\d[^]*#invite=rgi_[^]*"node_id":"node2"/);
-    const [renew] = blocks('operate/security', '## Renewing certificates', 'sh');
+    const [renew, extend] = blocks('operate/security', '## Renewing certificates', 'sh');
     const [add] = blocks('operate/nodes', '## Adding and removing nodes', 'sh');
     const grown = await type(renew + add);
     assert.equal(grown.code, 0, grown.stderr);
+    const extended = await type(`cp -r cluster extended; cd extended\n${extend}
+      cmp -s ca.pem ../cluster/ca.pem && exit 1
+      for new in . ../cluster; do for old in . ../cluster; do
+        openssl verify -x509_strict -CAfile $old/browser-ca.pem $new/node1/tls/server.pem
+        openssl verify -x509_strict -CAfile $old/node2/tls/nodes-ca.pem $new/node1/tls/node.pem
+      done; done`);
+    assert.equal(extended.code, 0, extended.stderr);
     const [own] = blocks('operate/security', '## Using your own CA', 'yaml');
     const path = join(folder, 'own-ca.yaml');
     writeFileSync(path, `${read('conf/local/node1.yaml')}\n${own.replaceAll('/etc/raftogram', join(folder, 'pki/cluster/node1'))}`);

@@ -156,6 +156,26 @@ static void test_a_node_that_was_away_is_ready_only_with_all_that_it_missed(void
     net_destroy(scene.net);
 }
 
+static void test_a_node_whose_stream_was_stalled_learns_what_it_missed(void **state)
+{
+    struct scene scene = {.net = net_create()};
+    scene.leader = net_await_leader(scene.net);
+    const int away = (scene.leader + 1) % NET_MEMBERS;
+    net_hold(scene.net, scene.leader, away, true);
+    write_thousands(&scene, 8);
+    net_run(scene.net, 2 * NS_PER_S);
+    net_hold(scene.net, scene.leader, away, false);
+    const raft_index missed_index = net_status(scene.net, scene.leader).applied_index;
+    struct node_status status = {0};
+    for (int i = 0; i < 1000 && !(status.is_ready && status.known_commit == missed_index); i++) {
+        net_run(scene.net, NS_PER_MS);
+        status = net_status(scene.net, away);
+    }
+    assert_true(status.is_ready);
+    assert_int_equal(status.applied_index, missed_index);
+    net_destroy(scene.net);
+}
+
 /* This network delivers no snapshots. */
 static void test_a_replica_that_needs_a_snapshot_is_never_ready(void **state)
 {
@@ -192,6 +212,7 @@ int main(void)
         cmocka_unit_test(test_a_frozen_replica_holds_the_log_only_for_an_election_timeout),
         cmocka_unit_test(test_a_replica_holds_the_log_after_its_snapshot_while_it_gains),
         cmocka_unit_test(test_a_node_that_was_away_is_ready_only_with_all_that_it_missed),
+        cmocka_unit_test(test_a_node_whose_stream_was_stalled_learns_what_it_missed),
         cmocka_unit_test(test_a_replica_that_needs_a_snapshot_is_never_ready),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
