@@ -1,4 +1,5 @@
 /* The table of commands, and those that need no call to dispatch. */
+#include "base/cluster_time.h"
 #include "base/version.h"
 #include "client.h"
 
@@ -57,7 +58,7 @@ static void set_away(struct irc_request *request)
 
 static void tell_time(struct irc_request *request)
 {
-    int64_t now_ms = clock_wall_ms(clock_system());
+    int64_t now_ms = cluster_time_ms();
     irc_numeric(request, 391, "%s %lld :%s", request->client->service->name,
                 (long long)(now_ms / 1000), IRC_TIME(now_ms));
 }

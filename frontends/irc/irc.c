@@ -1,4 +1,5 @@
 /* The IRC frontend: its port and its metrics. */
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/log.h"
 #include "client.h"
@@ -51,7 +52,7 @@ static int start(const struct frontend_options *options, void **out, char *error
     }
     service->options = *options;
     service->name = options->irc_network_name;
-    service->started_ms = clock_wall_ms(clock_system());
+    service->started_ms = cluster_time_ms();
     client_append_web_url(options, &service->web_url);
     const struct client_port port = {
         .name = "irc",

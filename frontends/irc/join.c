@@ -1,4 +1,5 @@
 /* JOIN, PART and QUIT. The first two take the names of their list one after the other. */
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "client.h"
 
@@ -246,8 +247,7 @@ static void on_described(struct irc_request *request)
 static void on_created(struct irc_request *request)
 {
     const Raftogram__V1__CreateChannelResponse *result = request->call.response;
-    ((struct joining *)request->state)->created_ms =
-        result->created ? clock_wall_ms(clock_system()) : 0;
+    ((struct joining *)request->state)->created_ms = result->created ? cluster_time_ms() : 0;
     /* The watch may tell of the creator's join only after a PART. */
     if (result->created) {
         (void)irc_note_sidebar(request->client, request->channel_id, true);

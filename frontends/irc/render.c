@@ -2,6 +2,7 @@
 #include "client.h"
 #include "text.h"
 
+#include "base/cluster_time.h"
 #include "base/text.h"
 #include "common/namesakes.h"
 
@@ -507,7 +508,7 @@ void irc_render_signal(struct buf *out, const struct irc_client *client, const c
         if (strcmp(typing->kind, kind) == 0) {
             buf_printf(out, "@+typing=%s", typing->state);
             if ((client->caps & IRC_CAP_SERVER_TIME) != 0) {
-                buf_printf(out, ";time=%s", IRC_TIME(clock_wall_ms(clock_system())));
+                buf_printf(out, ";time=%s", IRC_TIME(cluster_time_ms()));
             }
             buf_printf(out, " :%s" IRC_MASK " TAGMSG %s\r\n", nick, target);
         }

@@ -1,4 +1,5 @@
 /* Writes lines: their sources, labels and batches. */
+#include "base/cluster_time.h"
 #include "client.h"
 #include "text.h"
 
@@ -43,7 +44,7 @@ static void append_line(struct buf *out, unsigned caps, const char *name, const 
                         const char *text)
 {
     if (mask[0] != '\0' && (caps & IRC_CAP_SERVER_TIME) != 0) {
-        buf_printf(out, "@time=%s ", IRC_TIME(clock_wall_ms(clock_system())));
+        buf_printf(out, "@time=%s ", IRC_TIME(cluster_time_ms()));
     }
     buf_printf(out, ":%s%s ", name, mask);
     size_t room = TEXT_BYTES_MAX - (strlen(name) + strlen(mask) + 2);

@@ -1,6 +1,7 @@
 /* Rooms: the clients of this node that are in one channel, and the users whom they know to be
  * there. A room watches the channel's presence once for all of them, and turns the differences into
  * JOIN and PART lines, and signals into +typing. */
+#include "base/cluster_time.h"
 #include "base/table_hash.h"
 #include "base/unconst.h"
 #include "client.h"
@@ -131,7 +132,7 @@ void irc_announce_topic(struct irc_request *request, const char *topic)
     }
     (void)irc_note_topic(channel, topic);
     channel->room->topic_hash = channel->topic_hash;
-    channel->room->topic_ms = clock_wall_ms(clock_system());
+    channel->room->topic_ms = cluster_time_ms();
     irc_name_of_user(bytes_of_text(request->client->user_id), channel->room->topic_setter);
     LIST_FOR_EACH (link, &channel->room->roster.members) {
         if (dispatch_presence_may_know(member_of(link)->presence)) {

@@ -4,6 +4,7 @@
  * until that is done, so TCP slows a paste down. Each message has a client message id, which makes
  * a repeated call safe. An echo comes through the feed, so it has its place among the others. */
 #include "base/array.h"
+#include "base/cluster_time.h"
 #include "base/random.h"
 #include "base/unconst.h"
 #include "client.h"
@@ -109,7 +110,7 @@ static void echo_directly(struct irc_request *request, const struct item *item, 
     message.author_id = item->message.author_id;
     message.payload = item->message.payload;
     message.client_message_id = item->message.client_message_id;
-    message.timestamp_unix_ms = clock_wall_ms(clock_system());
+    message.timestamp_unix_ms = cluster_time_ms();
     message.kind = item->message.kind;
     message.target_sequence = item->message.target_sequence;
     select_item(request, item);

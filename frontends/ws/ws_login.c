@@ -1,6 +1,7 @@
 /* Who is at the other end: the call Authenticate, and the end of a credential. A client that has
  * shown none in its handshake has WS_LOGIN_WAIT_NS for it, and may do nothing else until then
  * but get a token with Register or Login. */
+#include "base/cluster_time.h"
 #include "common/exchange.h"
 #include "ws_internal.h"
 #include "json/json.h"
@@ -13,7 +14,7 @@
 
 static int64_t wall_ms(void)
 {
-    return clock_wall_ms(clock_system());
+    return cluster_time_ms();
 }
 
 /* ---- the password of a handshake ---- */

@@ -1,5 +1,5 @@
 /* Notifications that a client does not ask for: hello, leader, heartbeat. */
-#include "base/clock.h"
+#include "base/cluster_time.h"
 #include "base/version.h"
 #include "ws_internal.h"
 #include "json/json.h"
@@ -59,7 +59,7 @@ void ws_append_hello(const struct client_host *host, struct buf *out)
         buf_append_text(out, node.members[i].is_replica ? ",\"isReplica\":true}" : "}");
     }
     buf_append_text(out, "],\"hasCompression\":true,\"hasTags\":true");
-    buf_printf(out, ",\"unixMs\":%lld", (long long)clock_wall_ms(clock_system()));
+    buf_printf(out, ",\"unixMs\":%lld", (long long)cluster_time_ms());
     if (options->tls != NULL) {
         buf_append_text(out, ",\"hasTls\":true");
     }

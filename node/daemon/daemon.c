@@ -2,6 +2,7 @@
 #include "daemon/daemon.h"
 
 #include "base/clock.h"
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/isolation.h"
 #include "base/log.h"
@@ -85,6 +86,7 @@ static int create_node(struct daemon *daemon, char *error, size_t error_size)
         .election_timeout_ns = config->raft.election_timeout_ns,
         .heartbeat_interval_ns = config->raft.heartbeat_interval_ns,
         .read_patience_ns = config->raft.heartbeat_interval_ns / 10,
+        .on_log_time = cluster_time_set,
         .max_clock_offset_ns = config->raft.max_clock_offset_ns,
         .requests_max = (uint32_t)config->limits.max_in_flight,
         .clock = clock_system(),

@@ -217,8 +217,10 @@ struct node_options {
     uint64_t heartbeat_interval_ns;
     uint64_t read_patience_ns;    /* see raft_options */
     uint64_t max_clock_offset_ns; /* wall clocks within this of each other agree (clocks.h) */
-    uint32_t requests_max;        /* limit of open requests; more are OVERLOADED */
-    uint64_t seed;                /* must differ between processes */
+    /* Optional. Gets the log time whenever a majority agrees on it; 0: there is only one voter. */
+    void (*on_log_time)(int64_t log_time_ms);
+    uint32_t requests_max; /* limit of open requests; more are OVERLOADED */
+    uint64_t seed;         /* must differ between processes */
     const struct clock *clock;
     /* Asks the owner for a turn. Called on any thread, also during a turn. NULL if the owner needs
      * no request. */

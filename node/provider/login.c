@@ -1,5 +1,6 @@
 /* One login: from the callback through the token endpoint, the keys and userinfo to a person. Each
  * step runs on the thread that ended the one before it. */
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/log.h"
 #include "base/text_file.h"
@@ -179,8 +180,8 @@ static enum auth_result check_id_token(struct login *login, struct principal **p
                                      .has_added_email =
                                          login->wants_email && login->discovery.offers_email};
     struct auth_rules *rules = auth_acquire(login->provider->auth);
-    enum auth_result result = auth_verify_id_token(rules, &id, clock_wall_ms(clock_system()),
-                                                   person, &login->claims, attempt);
+    enum auth_result result =
+        auth_verify_id_token(rules, &id, cluster_time_ms(), person, &login->claims, attempt);
     auth_release(rules);
     return result;
 }

@@ -1,5 +1,5 @@
 /* apps.connections.open, which returns the URL of a socket (socket/socket.h). */
-#include "base/clock.h"
+#include "base/cluster_time.h"
 #include "base/isolation.h"
 #include "slack/call.h"
 #include "slack/tickets.h"
@@ -17,7 +17,7 @@ static void on_signed(struct slack_tickets *tickets)
         slack_fail_status(call);
         return;
     }
-    const uint64_t now_ms = (uint64_t)clock_wall_ms(clock_system());
+    const uint64_t now_ms = (uint64_t)cluster_time_ms();
     const struct ticket ticket = {.purpose = TICKET_SOCKET,
                                   .expires_ms = now_ms + TICKET_SOCKET_MS};
     struct buf url = {0};

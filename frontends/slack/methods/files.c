@@ -1,6 +1,6 @@
 /* files.*. An upload has no channel until files.completeUploadExternal attaches it to a message. */
 #include "services/files/files.h"
-#include "base/clock.h"
+#include "base/cluster_time.h"
 #include "base/hex.h"
 #include "base/random.h"
 #include "raftogram/v1/apps.pb-c.h"
@@ -76,7 +76,7 @@ static void get_upload_url(struct slack_call *call)
         return;
     }
     files->ticket.purpose = TICKET_UPLOAD;
-    files->ticket.expires_ms = (uint64_t)clock_wall_ms(clock_system()) + TICKET_UPLOAD_MS;
+    files->ticket.expires_ms = (uint64_t)cluster_time_ms() + TICKET_UPLOAD_MS;
     random_bytes(upload->file_id, sizeof(upload->file_id));
     upload->size = head.size;
     (void)snprintf(upload->name, sizeof(upload->name), "%s", name);

@@ -1,11 +1,10 @@
 /* chat.scheduleMessage, chat.scheduledMessages.list and chat.deleteScheduledMessage. */
+#include "base/cluster_time.h"
 #include "base/unconst.h"
 #include "slack/message_json.h"
 #include "slack/objects.h"
 #include "slack/send.h"
 #include "slack/target.h"
-
-#include <time.h>
 
 #define AHEAD_S_MAX (UINT64_C(365) * 86400)
 #define LIMIT_MAX 100
@@ -75,7 +74,7 @@ static void on_destination(struct slack_call *call)
 static void schedule(struct slack_call *call)
 {
     const uint64_t second = read_second(call, "post_at", 0);
-    const uint64_t now_s = (uint64_t)time(NULL);
+    const uint64_t now_s = (uint64_t)cluster_time_ms() / 1000;
     if (second == 0) {
         slack_fail(call, "invalid_time", "post_at is a Unix time in seconds");
     } else if (second <= now_s) {

@@ -1,4 +1,5 @@
 /* The life of a socket: opening, receiving, pings, and the end of its token. */
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/random.h"
 #include "slack/socket/socket_internal.h"
@@ -34,7 +35,7 @@ static void check_token(struct socket *socket)
 static void set_timer(struct socket *socket)
 {
     const int64_t expires_ms = dispatch_identify(socket->session.caller.principal).expires_ms;
-    const int64_t left_ms = expires_ms - clock_wall_ms(clock_system());
+    const int64_t left_ms = expires_ms - cluster_time_ms();
     uint64_t due_ns = socket->ping_ns;
     if (left_ms < (int64_t)(SOCKET_PING_NS / NS_PER_MS)) {
         const uint64_t end_ns =

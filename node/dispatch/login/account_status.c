@@ -2,6 +2,7 @@
 #include "dispatch/login/account_status.h"
 
 #include "auth/guest.h"
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "chat/guests/guest.h"
 #include "dispatch/dispatch_internal.h"
@@ -245,7 +246,7 @@ enum auth_result account_status_find_token(struct dispatch *dispatch, struct aut
         (token.kind == ACCOUNT_INVITE || memcmp(token.hash.data, digest, AUTH_DIGEST_BYTES) != 0)) {
         result = AUTH_TOKEN_INVALID;
     }
-    if (result == AUTH_OK && clock_wall_ms(clock_system()) >= expires_ms) {
+    if (result == AUTH_OK && cluster_time_ms() >= expires_ms) {
         result = AUTH_TOKEN_EXPIRED;
     }
     if (result == AUTH_OK) {
@@ -287,7 +288,7 @@ enum auth_result account_status_find_password(struct dispatch *dispatch, struct 
 static enum auth_result recheck_account(struct dispatch *dispatch, struct auth_rules *rules,
                                         struct principal *principal, struct principal **out)
 {
-    if (principal_is_expired(principal, clock_wall_ms(clock_system()))) {
+    if (principal_is_expired(principal, cluster_time_ms())) {
         return AUTH_TOKEN_EXPIRED;
     }
     bool has_same_rules = principal->generation == auth_generation(rules);
@@ -382,7 +383,7 @@ enum auth_result account_status_recheck(struct dispatch *dispatch, struct auth_r
     struct principal *fresh = NULL;
     enum auth_result result =
         auth_recheck(rules, is_stale_guest ? principal->guest->credential : principal,
-                     clock_wall_ms(clock_system()), &fresh);
+                     cluster_time_ms(), &fresh);
     /* A guest that is left was current above. A second look could differ, and only a credential
      * can be checked. */
     if (result == AUTH_OK && is_enabled && fresh->guest == NULL &&

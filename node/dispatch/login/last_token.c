@@ -1,6 +1,7 @@
 /* Logs a call in without hashing its token again. */
 #include "dispatch/login/last_token.h"
 
+#include "base/cluster_time.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/login/account_status.h"
 
@@ -43,10 +44,9 @@ struct principal *last_token_login(struct last_token *last, struct dispatch *dis
         return NULL;
     }
     struct auth_rules *rules = auth_acquire(dispatch->options.auth);
-    struct principal *principal =
-        auth_is_required(rules) && auth_accounts_of(rules)->is_enabled
-            ? auth_recall_token(rules, last->digest, clock_wall_ms(clock_system()))
-            : NULL;
+    struct principal *principal = auth_is_required(rules) && auth_accounts_of(rules)->is_enabled
+                                      ? auth_recall_token(rules, last->digest, cluster_time_ms())
+                                      : NULL;
     auth_release(rules);
     if (principal != NULL && !account_status_is_current(dispatch, principal)) {
         principal_drop(principal);

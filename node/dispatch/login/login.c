@@ -1,6 +1,7 @@
 /* Verifies what clients show. Whatever has to wait goes on in login_steps.c. */
 #include "dispatch/login/login.h"
 #include "base/base64.h"
+#include "base/cluster_time.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/login/account_status.h"
 #include "dispatch/login/login_steps.h"
@@ -162,7 +163,7 @@ static bool verify(struct dispatch *dispatch, struct auth_rules *rules,
     struct attempted at = {.dispatch = dispatch,
                            .rules = rules,
                            .has_accounts = auth_accounts_of(rules)->is_enabled,
-                           .now_ms = clock_wall_ms(clock_system()),
+                           .now_ms = cluster_time_ms(),
                            .request.address = credential->address};
     uint8_t digest[AUTH_DIGEST_BYTES];
     struct bytes secret = credential->token;

@@ -1,6 +1,7 @@
 /* The steps of a login that waits: for the store, the leader, a password hash or a provider. */
 #include "dispatch/login/login_steps.h"
 
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/login/account_fields.h"
@@ -324,7 +325,7 @@ static enum auth_result find_principal(struct waiting_login *waiting, struct aut
                                                    : AUTH_TOKEN_INVALID;
     }
     struct principal *verified = NULL;
-    int64_t now_ms = clock_wall_ms(clock_system());
+    int64_t now_ms = cluster_time_ms();
     enum auth_result result =
         waiting->principal == NULL
             ? auth_verify_bearer(rules, secret_of(waiting), now_ms, &verified, &waiting->told)

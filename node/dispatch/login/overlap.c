@@ -1,6 +1,7 @@
 /* Completes a renewal at the first use of its token. */
 #include "dispatch/login/overlap.h"
 
+#include "base/cluster_time.h"
 #include "chat/renewal/renewal.h"
 #include "dispatch/dispatch_internal.h"
 #include "dispatch/login/account_status.h"
@@ -79,7 +80,7 @@ void overlap_note_use(struct dispatch *dispatch, const struct auth_rules *rules,
         .ttl_ms = auth_accounts_of(rules)->session_lifetime_ms,
         .overlap_ms = short_overlap_ms(rules),
     };
-    const uint64_t until_ms = (uint64_t)clock_wall_ms(clock_system()) + change.overlap_ms;
+    const uint64_t until_ms = (uint64_t)cluster_time_ms() + change.overlap_ms;
     if (session->standing.token_kind != ACCOUNT_SESSION ||
         !chat_may_complete_renewal(dispatch->chat, change.user_id, session->token, until_ms)) {
         return;

@@ -1,7 +1,7 @@
 /* Joins the provider's code flow to accounts. */
 #include "base/base64.h"
 #include "base/check.h"
-#include "base/clock.h"
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "chat/accounts/account_queries.h"
 #include "chat/accounts/newcomers.h"
@@ -98,8 +98,7 @@ static void redirect(void *context)
     } else if (step->is_connection) {
         /* The browser's session at the provider may be someone else's. */
         buf_append_text(&location, "&prompt=login&max_age=0");
-        buf_printf(&secrets, "%c%0*" PRId64, START_MARK, START_DIGITS,
-                   clock_wall_ms(clock_system()));
+        buf_printf(&secrets, "%c%0*" PRId64, START_MARK, START_DIGITS, cluster_time_ms());
     } else if (step->is_retry) {
         buf_printf(&secrets, "%c1", RETRY_MARK);
     }

@@ -2,6 +2,7 @@
  * permission is checked when something happens that can take it away: a renewal, new rules, a
  * changed account, or the expiry of the credential. */
 #include "base/check.h"
+#include "base/cluster_time.h"
 #include "base/unconst.h"
 #include "dispatch/login/account_status.h"
 #include "dispatch/subscriptions/watch.h"
@@ -81,7 +82,7 @@ static void queue_checks(struct reader *reader)
         list_splice_back(&reader->unchecked, &reader->subscriptions);
     }
     auth_release(rules);
-    uint64_t now_ms = (uint64_t)clock_wall_ms(clock_system());
+    uint64_t now_ms = (uint64_t)cluster_time_ms();
     struct ordered_node *first;
     while ((first = ordered_first(&reader->expiries)) != NULL &&
            load_u64_be(first->key.data) <= now_ms) {

@@ -181,6 +181,9 @@ int64_t node_estimate_log_time(const struct node *node)
 
 void node_take_clock_report(struct node *node, raft_member from, const struct peer_clock *report)
 {
+    if (!node->clocks.has_agreed && !node->clocks.reports[from].is_heard) {
+        node->clocks.report_ns = 0; /* a majority may agree now */
+    }
     bool has_transit = report->echo_ns != 0;
     /* The clocks' rates differ a little, so a short round trip may come out negative. */
     uint64_t round_trip_ns =
@@ -268,14 +271,39 @@ static int64_t measure_offset(const struct node *node, const struct readings *re
     return own_ms - (is_slightly_ahead ? low_ms : median(node, readings));
 }
 
-static void update_with_peers(struct node *node, int64_t own_ms)
+/* After this node was paused, the reports in its sockets make all other clocks look slow. */
+static bool has_stale_report(const struct node *node)
+{
+    RAFT_FOR_EACH (member, voters_of(node)) {
+        if (is_heard(node, member) &&
+            node->clocks.reports[member].transit_ms == NODE_CLOCK_TRANSIT_MAX_MS) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void publish_time(const struct node *node, bool is_agreed, int64_t elapsed_ms)
+{
+    if (node->options.on_log_time == NULL) {
+        return;
+    }
+    if (__builtin_popcount(voters_of(node)) <= 1) {
+        node->options.on_log_time(0);
+    } else if (is_agreed && !has_stale_report(node)) {
+        node->options.on_log_time(node->clocks.log_time_ms + elapsed_ms);
+    }
+}
+
+/* Returns whether a majority agrees on the time. */
+static bool update_with_peers(struct node *node, int64_t own_ms)
 {
     struct node_clocks *clocks = &node->clocks;
     struct readings readings;
     read_voters(node, own_ms, &readings);
     if (readings.count < readings.majority) {
         clocks->log_time_ms = 0;
-        return;
+        return false;
     }
     clocks->log_time_ms = choose(node, &readings);
     clocks->correction_ms = clocks->log_time_ms - own_ms;
@@ -287,6 +315,7 @@ static void update_with_peers(struct node *node, int64_t own_ms)
         /* The reference for jumps, should the cluster shrink to this node. */
         clocks->booted_ms = clocks->log_time_ms - ms_of(clock_boot_ns(node->options.clock));
     }
+    return reported >= readings.majority;
 }
 
 void node_clocks_turn(struct node *node)
@@ -298,11 +327,13 @@ void node_clocks_turn(struct node *node)
     node->clocks.wrong_clocks = 0;
     int64_t elapsed_ms;
     int64_t own_ms = read_own(node, &elapsed_ms);
+    bool is_agreed = false;
     if (is_only_voter(node)) {
         update_alone(node, own_ms);
     } else {
-        update_with_peers(node, own_ms);
+        is_agreed = update_with_peers(node, own_ms);
     }
+    publish_time(node, is_agreed, elapsed_ms);
     /* Not only the members of this node's log, which may lag behind the leader's. */
     for (raft_member member = 0; member < CLUSTER_MEMBERS_MAX; member++) {
         if (is_connected(node, member) && node->formats.members[member] >= NODE_CLOCK_FORMAT) {

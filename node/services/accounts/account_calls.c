@@ -2,6 +2,7 @@
 #include "services/accounts/account_calls.h"
 
 #include "base/check.h"
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/hex.h"
 #include "base/text_file.h"
@@ -216,7 +217,7 @@ static void fill_profile(const struct account *account, struct user_row *row)
 {
     bool is_quiet = (account->flags & ACCOUNT_IS_QUIET) != 0;
     if ((account->status.size > 0 || is_quiet) &&
-        account_is_status_current(account, (uint64_t)clock_wall_ms(clock_system()))) {
+        account_is_status_current(account, (uint64_t)cluster_time_ms())) {
         raftogram__v1__user_status__init(&row->status);
         copy_text(row->status_text, account->status);
         row->status.text = row->status_text;

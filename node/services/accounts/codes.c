@@ -1,5 +1,6 @@
 /* Sends a code with another method's command, and reports a wrong one. */
 #include "base/check.h"
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/text.h"
 #include "chat/accounts/account_queries.h"
@@ -96,7 +97,7 @@ static const char *explain_code(const struct second_factor *factor, struct bytes
     if (code.size != TOTP_DIGITS) {
         return "the code is wrong: the app's has 6 digits, and a recovery code 16 characters";
     }
-    const uint64_t now = (uint64_t)clock_wall_ms(clock_system()) / TOTP_STEP_MS;
+    const uint64_t now = (uint64_t)cluster_time_ms() / TOTP_STEP_MS;
     for (uint64_t step = now - EXPIRED_STEPS_MAX; step <= now + 1 && factor->secret.size > 0;
          step++) {
         char expected[TOTP_DIGITS];

@@ -1,5 +1,6 @@
 /* SetEmail and ConfirmEmail. A code is a secret, a dot and the user id, under which its hash is
  * stored. */
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/text_file.h"
 #include "chat/accounts/account_email.h"
@@ -172,8 +173,8 @@ static int foresee(struct address_work *task, const struct mail_change *change,
         struct account_token session;
         rc = chat_find_token(dispatch->chat, pending.session.data, &memory[SESSION], &session);
     }
-    if (rc == 0 && mail_is_confirmable(&pending, &account, change->hash,
-                                       (uint64_t)clock_wall_ms(clock_system()))) {
+    if (rc == 0 &&
+        mail_is_confirmable(&pending, &account, change->hash, (uint64_t)cluster_time_ms())) {
         rc =
             chat_read_record(dispatch->chat, account_key_of_email(pending.email), &memory[HOLDERS]);
         *outcome = account_is_email_taken(buf_bytes(&memory[HOLDERS]), &account, pending.email)

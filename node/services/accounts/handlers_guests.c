@@ -1,4 +1,5 @@
 /* SetGuest, and the fields of CreateInvite that are about guests and channels. */
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "chat/attention/attention_queries.h"
 #include "dispatch/login/account_status.h"
@@ -32,8 +33,7 @@ static const char *find_fault(const Raftogram__V1__CreateInviteRequest *request)
         return "an invite with user_id is for an existing account: use SetGuest and "
                "AddChannelMembers instead of is_guest and channel_ids";
     }
-    if (request->guest_until_unix_ms > 0 &&
-        request->guest_until_unix_ms <= clock_wall_ms(clock_system())) {
+    if (request->guest_until_unix_ms > 0 && request->guest_until_unix_ms <= cluster_time_ms()) {
         return "guest_until_unix_ms must be in the future";
     }
     const char *fault = request->n_channel_ids > ACCOUNT_INVITE_CHANNELS_MAX

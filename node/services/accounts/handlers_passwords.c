@@ -1,5 +1,6 @@
 /* Register, Login, ChangePassword and ConnectIdentity. Each catches up with the leader, hashes on
  * the password thread, and only then proposes its command: a refusal writes no log entry. */
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/log.h"
 #include "base/table_hash.h"
@@ -234,7 +235,7 @@ static int check_code(struct account_work *task, bool *is_reset)
     int rc = chat_find_token(chat, task->proof, &memory, &invite);
     if (rc == 0 &&
         (invite.kind != ACCOUNT_INVITE || !bytes_equal(invite.hash, task->change.proof) ||
-         (int64_t)invite.expires_ms <= clock_wall_ms(clock_system()))) {
+         (int64_t)invite.expires_ms <= cluster_time_ms())) {
         rc = ERR_NOT_FOUND;
     }
     if (rc == 0) {

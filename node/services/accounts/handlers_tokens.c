@@ -1,4 +1,5 @@
 /* CreateInvite, CreateToken, GetLoginOptions, ListTokens, RevokeToken and Logout. */
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/hex.h"
 #include "base/text_file.h"
@@ -394,7 +395,7 @@ static void list_tokens_read(struct work *work)
         }
         rc = rc == ERR_NOT_FOUND ? 0 : rc;
     }
-    const int64_t now_ms = clock_wall_ms(clock_system());
+    const int64_t now_ms = cluster_time_ms();
     for (size_t i = 0; i < count && rc == 0; i++) {
         const int64_t expires_ms = rows[i].token.expires_unix_ms;
         if (rows[i].id[0] != '\0' && strcmp(rows[i].id, rows[i + 1].id) != 0 &&

@@ -1,6 +1,7 @@
 /* GetInteraction: whether a bot has acknowledged a command or a press. It has no record of its own,
  * but follows from the position that the bot keeps in the direct channel. */
 #include "base/clock.h"
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "chat/accounts/account.h"
 #include "chat/apps/extras.h"
@@ -64,7 +65,7 @@ static bool may_have_expired(const struct dispatch *dispatch, uint64_t time_ms)
 {
     struct node_status node;
     node_get_status(dispatch->node, &node);
-    const int64_t now_ms = node.log_time_ms != 0 ? node.log_time_ms : clock_wall_ms(clock_system());
+    const int64_t now_ms = node.log_time_ms != 0 ? node.log_time_ms : cluster_time_ms();
     return time_ms + SLACK_INTERACTION_MS < (uint64_t)now_ms + NODE_CLOCK_REPORT_NS / NS_PER_MS;
 }
 

@@ -1,4 +1,5 @@
 /* GetAssistantThreads. */
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/unconst.h"
 #include "chat/app_features/features.h"
@@ -209,7 +210,7 @@ static void get_threads(struct work *work)
     }
     raftogram__v1__get_assistant_threads_response__init(&reading->response);
     reading->response.threads = reading->list;
-    reading->now_ms = (uint64_t)clock_wall_ms(clock_system());
+    reading->now_ms = (uint64_t)cluster_time_ms();
     reading->wait_ms = request->wait_ms;
     if (work_find_channel(work, request->channel_id, &reading->channel)) {
         respond(work, reading);

@@ -1,5 +1,5 @@
 /* SetPreference and ListPreferences: what clients keep for the caller, on all of their devices. */
-#include "base/clock.h"
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "chat/attention/preferences.h"
 #include "chat/import/origin.h"
@@ -84,8 +84,8 @@ static int resolve_marks(struct work *work, Raftogram__V1__Preference *row)
         return 0;
     }
     enum origin origin = ORIGIN_UNKNOWN;
-    const int rc = chat_find_origin(work->dispatch->chat, subject_of(work),
-                                    clock_wall_ms(clock_system()), &origin);
+    const int rc =
+        chat_find_origin(work->dispatch->chat, subject_of(work), cluster_time_ms(), &origin);
     if (origin != ORIGIN_UNKNOWN) {
         row->value = (char *)(origin == ORIGIN_SLACK ? "auto:slack" : "auto:markdown");
     }

@@ -1,6 +1,6 @@
 /* UseElement. After a read barrier it checks the values against the stored layout, and proposes an
  * interaction that has all that the app needs, since the message may change before its delivery. */
-#include "base/clock.h"
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "chat/apps/extras.h"
 #include "raftogram/v1/apps.pb-c.h"
@@ -90,7 +90,7 @@ static void check_element(struct reader_job *job, struct reader *reader)
                                     .sequence = request->sequence,
                                     .block_id = request->block_id,
                                     .action_id = request->action_id,
-                                    .now_ms = clock_wall_ms(clock_system())};
+                                    .now_ms = cluster_time_ms()};
     struct dispatch_status status = {0};
     json_t *values = NULL;
     const int rc = versions_find_element(&search);

@@ -1,6 +1,7 @@
 /* Connects the deliveries and the survey to a sender, and reports their metrics. */
 #include "services/hooks/hook_sender.h"
 
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "chat/hooks/hook_queries.h"
 #include "dispatch/handler.h"
@@ -26,7 +27,7 @@ struct hook_sender {
 static int begin(void *context, struct mailbox *bell)
 {
     struct hook_sender *sender = context;
-    const struct deliveries_options options = {sender->dispatch, clock_system(), bell,
+    const struct deliveries_options options = {sender->dispatch, cluster_time_clock(), bell,
                                                &sender->counts};
     return deliveries_create(&options, &sender->deliveries);
 }

@@ -1,4 +1,5 @@
 /* raftogram.v1.Import: ImportChannel. */
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/hex.h"
 #include "base/random.h"
@@ -186,7 +187,7 @@ static void run_dry(struct reader_job *job, struct reader *reader)
     struct command command;
     (void)reader;
     int rc = command_decode(buf_bytes(&work->command), &command);
-    command.timestamp_ms = clock_wall_ms(clock_system());
+    command.timestamp_ms = cluster_time_ms();
     rc = rc == 0 ? chat_preview_import_channel(work->dispatch->chat, &command, &preview) : rc;
     if (rc == 0 && request->created_index != 0) {
         rc = chat_preview_earlier_life(work->dispatch->chat, &command, request->created_index,

@@ -1,4 +1,5 @@
 /* raftogram.v1.Import: ImportMessages and FindImported. */
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/hex.h"
 #include "chat/attention/mention_list.h"
@@ -234,7 +235,7 @@ static int find_complete(struct chat *chat, const struct import_lookup *lookup,
 static int find_messages(struct chat *chat, const Raftogram__V1__FindImportedRequest *request,
                          Raftogram__V1__FindImportedResponse *response)
 {
-    const int64_t now_ms = clock_wall_ms(clock_system());
+    const int64_t now_ms = cluster_time_ms();
     struct import_lookup lookup;
     int rc = chat_begin_import_lookup(chat, bytes_of_text(request->channel_id), now_ms, &lookup);
     if (rc != 0) {

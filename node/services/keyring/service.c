@@ -1,6 +1,7 @@
 /* Keeps the keys in the file `keyring`, and sends them to all members in a note: when they connect,
  * after a change, and again every few seconds, because notes may be lost. Releases before 0.3.0
  * ignore both. Without accounts nothing is sealed, so nothing is saved or sent. */
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/log.h"
 #include "base/random.h"
@@ -153,7 +154,7 @@ static int start(struct dispatch *dispatch, void *memory)
     }
     if (rc != 0) {
         struct keyring_key *key = &state->ring.keys[state->ring.count++];
-        store_u64(key->created_ms, (uint64_t)clock_wall_ms(clock_system()));
+        store_u64(key->created_ms, (uint64_t)cluster_time_ms());
         random_bytes(key->secret, sizeof(key->secret));
         state->is_unsaved = true;
     }

@@ -1,5 +1,6 @@
 /* RequestPasswordReset. It responds once the link is stored, and no earlier for a login that gets
  * none. Only a request that will be mailed writes a log entry. */
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/text_file.h"
 #include "chat/accounts/account_queries.h"
@@ -181,7 +182,7 @@ static void consider(struct mail_state *state, struct bytes login, struct pendin
     struct mail_times times;
     if (chat_find_login(chat, login, &account_memory, &account) == 0 && mail_may_reset(&account) &&
         CHAT_READ(chat, &times_memory, &times, mail_times_record, account.id) == 0) {
-        const uint64_t now_ms = (uint64_t)clock_wall_ms(clock_system());
+        const uint64_t now_ms = (uint64_t)cluster_time_ms();
         const size_t count = mail_recent_times(times.resets, now_ms).size / sizeof(uint64_t);
         if (count < MAIL_PER_HOUR_MAX && check_invites(state, account.id, now_ms)) {
             grant(state, &account, call);

@@ -1,6 +1,7 @@
 /* Scans the owners' token lists, because the invite index exists only from format 12 on. */
 #include "services/mail/open_invites.h"
 
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/hex.h"
 #include "chat/accounts/account_queries.h"
@@ -67,7 +68,7 @@ static bool is_in_doubt(struct chat *chat, const struct account_token *invite)
 
 static int add_invite(struct dispatch *dispatch, const uint8_t *id, struct page *page)
 {
-    const uint64_t now_ms = (uint64_t)clock_wall_ms(clock_system());
+    const uint64_t now_ms = (uint64_t)cluster_time_ms();
     const bool is_awaited = mail_is_awaited(dispatch, id); /* first: it may be revoked meanwhile */
     struct account_token invite;
     struct account account = {0};

@@ -1,4 +1,5 @@
 /* SetNotifications, GetNotifications and StopMail. */
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "chat/accounts/account_queries.h"
 #include "dispatch/handler.h"
@@ -120,8 +121,7 @@ static bool check_hours(struct work *work, const Raftogram__V1__NotificationSett
 static bool check_zone(struct work *work, struct bytes name)
 {
     int32_t offset_s;
-    const int rc =
-        name.size > 0 ? zone_find_offset(name, clock_wall_ms(clock_system()) / 1000, &offset_s) : 0;
+    const int rc = name.size > 0 ? zone_find_offset(name, cluster_time_ms() / 1000, &offset_s) : 0;
     if (rc == ERR_NOT_FOUND || rc == ERR_CORRUPT) {
         return work_refuse_field(
             work, "INVALID_FIELD",

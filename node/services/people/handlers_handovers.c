@@ -1,4 +1,5 @@
 /* ListHandovers: a person's private channels, then the tokens of all bots, a slice at a time. */
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/hex.h"
 #include "chat/accounts/account_queries.h"
@@ -127,7 +128,7 @@ static int add_token(struct handovers *list, struct bytes bot_id, const uint8_t 
     buf_reset(&list->memory[1]);
     int rc = chat_find_token(list->chat, id, &list->memory[1], &token);
     if (rc != 0 || token.kind != ACCOUNT_API ||
-        (token.expires_ms != 0 && (int64_t)token.expires_ms <= clock_wall_ms(clock_system())) ||
+        (token.expires_ms != 0 && (int64_t)token.expires_ms <= cluster_time_ms()) ||
         (token.creator.size > 0 && !bytes_equal(token.creator, list->user_id))) {
         return rc == ERR_NOT_FOUND ? 0 : rc;
     }

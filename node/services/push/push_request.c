@@ -3,6 +3,7 @@
 
 #include "auth/hmac.h"
 #include "auth/web_push.h"
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "dispatch/handler.h"
 #include "services/push/push_content.h"
@@ -36,7 +37,7 @@ bool push_endpoint_is_allowed(const struct outbound_targets *targets, const char
 static int renew_token(const struct push_attempt *attempt)
 {
     struct push_token *token = attempt->token;
-    const int64_t now_ms = clock_wall_ms(clock_system());
+    const int64_t now_ms = cluster_time_ms();
     if (now_ms < token->renew_ms && token->renew_ms <= now_ms + TOKEN_USE_MS) {
         return 0;
     }

@@ -1,6 +1,7 @@
 /* Connects the arrivals and the deliveries to a sender, and reports their position and metrics. */
 #include "services/push/push_sender.h"
 
+#include "base/cluster_time.h"
 #include "base/errors.h"
 
 /* ---- the thread ---- */
@@ -9,8 +10,7 @@ static void read_time(struct push_term *term)
 {
     struct node_status node;
     node_get_status(term->dispatch->node, &node);
-    term->now_ms =
-        (uint64_t)(node.log_time_ms != 0 ? node.log_time_ms : clock_wall_ms(clock_system()));
+    term->now_ms = (uint64_t)(node.log_time_ms != 0 ? node.log_time_ms : cluster_time_ms());
 }
 
 static int begin(void *context, struct mailbox *bell)

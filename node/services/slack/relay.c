@@ -1,6 +1,7 @@
 /* The relay's thread. Bots take turns, one step each. */
 #include "services/slack/relay.h"
 
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/isolation.h"
 #include "base/log.h"
@@ -199,8 +200,7 @@ static void tick(struct relay *relay)
     struct dispatch_status status = {0};
     struct node_status node;
     node_get_status(relay->dispatch->node, &node);
-    relay->now_ms =
-        (uint64_t)(node.log_time_ms != 0 ? node.log_time_ms : clock_wall_ms(clock_system()));
+    relay->now_ms = (uint64_t)(node.log_time_ms != 0 ? node.log_time_ms : cluster_time_ms());
     const bool is_useful = is_serving(relay, &status);
     struct bot *next;
     for (struct bot *bot = bot_of(ordered_first(&relay->bots)); bot != NULL; bot = next) {

@@ -1,5 +1,6 @@
 /* The steps of tickets that need the cluster: its secret, the token, and the count of uses. */
 #include "auth/hmac.h"
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/random.h"
 #include "chat/records/record_queries.h"
@@ -226,7 +227,7 @@ void ticket_redeem(struct dispatch *dispatch, const char *address, enum ticket_p
     if (!dispatch_has_accounts(dispatch) || !ticket_parse(text, &check->ticket, steps->digest) ||
         check->ticket.purpose != purpose) {
         refuse(steps, AUTH_TOKEN_INVALID);
-    } else if (check->ticket.expires_ms <= (uint64_t)clock_wall_ms(clock_system())) {
+    } else if (check->ticket.expires_ms <= (uint64_t)cluster_time_ms()) {
         refuse(steps, AUTH_TOKEN_EXPIRED);
     } else {
         catch_up(steps);

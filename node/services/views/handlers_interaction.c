@@ -1,6 +1,6 @@
 /* ReadInteraction: what an interaction only refers to, because it must be erased or checked again.
  */
-#include "base/clock.h"
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "chat/messages/content.h"
 #include "chat/records/record_queries.h"
@@ -102,7 +102,7 @@ static int read_message(struct dispatch *dispatch, struct reading *reading)
     struct channel_info channel;
     struct content content;
     node_get_status(dispatch->node, &node);
-    const int64_t now_ms = node.log_time_ms != 0 ? node.log_time_ms : clock_wall_ms(clock_system());
+    const int64_t now_ms = node.log_time_ms != 0 ? node.log_time_ms : cluster_time_ms();
     if (now_ms > trigger->message->timestamp_ms + (int64_t)INTERACTION_ANSWER_MS) {
         return ERR_NOT_FOUND;
     }

@@ -1,16 +1,18 @@
 // The warnings of `raftogramctl status`. That of a full disk is in space.test.mjs.
 // Long: it starts a cluster for each case.
 import assert from 'node:assert/strict';
-import { appendFileSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { bearer } from '../lib/accounts.mjs';
 import { Authority } from '../lib/certificates.mjs';
-import { DAY_MS, YEAR_MS, setClock } from '../lib/clock.mjs';
+import { DAY_MS, HOUR_MS, YEAR_MS, setClock } from '../lib/clock.mjs';
 import { Cluster, until } from '../lib/cluster.mjs';
 import { Conversations } from '../lib/conversations.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { needs, runs } from '../lib/needs.mjs';
+import { Issuer, inSeconds } from '../lib/tokens.mjs';
 
 async function warningsOf(cluster, flags = []) {
   const { stdout } = await ctl(['-addr', cluster.nodes.map(({ grpc }) => grpc).join(), ...flags, 'status']);
@@ -44,18 +46,29 @@ test('a running node warns of its certificate from two weeks before its end', ne
   await until('the rejection', async () => /CONFIGURATION REJECTED/.test(await warningsOf(cluster)));
 });
 
-test('the others name the clock of a node that takes every token for expired', async (t) => {
+test('a wrong clock is named, and neither ends nor revives a token; a node that lacks its key refuses it', async (t) => {
   const team = await Conversations.create();
-  const { cluster } = team;
+  const { cluster, issuer } = team;
   t.after(() => team.destroy());
   for (const node of cluster.nodes) setClock(node, 0);
   await team.start();
   const flags = ['-token-file', join(cluster.dir, 'token')];
-  writeFileSync(flags[1], team.issuer.token('operator', ['almighty']), { mode: 0o600 });
-  const [wrong] = cluster.followersOf(await cluster.leader());
-  setClock(wrong, YEAR_MS);
-  await until('both to name it', async () => (await warningsOf(cluster, flags)).split(`CLOCK DIFFERS from that of ${wrong.id}:`).length === 3);
-  assert.match(await warningsOf(cluster, flags), new RegExp(`^${wrong.id}: REFUSES .*expired`, 'm'));
-  setClock(wrong, 0);
-  await until('the warnings to end', async () => await warningsOf(cluster, flags) === '');
+  writeFileSync(flags[1], issuer.token('operator', ['almighty']), { mode: 0o600 });
+  const expired = bearer(issuer.token('operator', ['almighty'], { iat: inSeconds(-4000), exp: inSeconds(-3000) }));
+  const leader = await cluster.leader();
+  const [follower] = cluster.followersOf(leader);
+  for (const [wrong, errorMs] of [[leader, YEAR_MS], [follower, YEAR_MS], [follower, -HOUR_MS]]) {
+    setClock(wrong, errorMs);
+    await team.grpc(wrong, team.operator, 'Status');
+    await until('both to name it', async () => (await warningsOf(cluster, flags)).split(`CLOCK DIFFERS from that of ${wrong.id}:`).length === 3);
+    await team.grpc(wrong, team.operator, 'CreateChannel', { channelId: `${wrong.id}${errorMs}` });
+    await assert.rejects(team.grpc(wrong, expired, 'Status'), /expired/i);
+    setClock(wrong, 0);
+    await until('the warnings to end', async () => await warningsOf(cluster, flags) === '');
+  }
+  const other = new Issuer(mkdtempSync(join(cluster.dir, 'other-')));
+  const [odd] = cluster.followersOf(await cluster.leader());
+  writeFileSync(odd.configPath, readFileSync(odd.configPath, 'utf8').replace(issuer.dir, other.dir));
+  odd.process.signal('SIGHUP');
+  await until('the refusal', async () => (await warningsOf(cluster, flags)).includes(`${odd.id}: REFUSES`));
 });

@@ -56,13 +56,26 @@ const command = (channelId = 'a') => interact('RunCommand', { channelId, name: '
 const BUTTON = [{ type: 'actions', elements: [{ type: 'button', action_id: 'go', text: { type: 'plain_text', text: 'Go' } }] }];
 const press = (channelId, { sequence, buttons }) => interact('PressButton', { channelId, sequence, actionId: buttons[0].actionId });
 
+// One clock alone would be outvoted.
+async function setClocks(errorMs) {
+  for (const node of nodes) setClock(node, errorMs);
+  for (const node of nodes) {
+    await until('the new time', async () => {
+      const probe = new WebSocket(`ws://${node.http}/ws`, { headers: ann });
+      const [hello] = await once(probe, 'message');
+      probe.terminate();
+      return Math.abs(JSON.parse(hello).params.unixMs - errorMs - Date.now()) < 4000;
+    });
+  }
+}
+
 async function withClock(errorMs, action) {
   const [node] = team.cluster.followersOf(await team.cluster.leader());
-  setClock(node, errorMs);
+  await setClocks(errorMs);
   try {
     return await action(node);
   } finally {
-    setClock(node, 0);
+    await setClocks(0);
   }
 }
 

@@ -1,0 +1,47 @@
+/* Log time is kept relative to the boot clock, so a step of the wall clock never shows in it. */
+#include "base/cluster_time.h"
+
+#include <stdatomic.h>
+#include <stdlib.h>
+
+static _Atomic int64_t booted_ms; /* 0: unknown */
+
+static int64_t boot_ms(void)
+{
+    return (int64_t)(clock_boot_ns(clock_system()) / NS_PER_MS);
+}
+
+int64_t cluster_time_ms(void)
+{
+    const int64_t wall_ms = clock_wall_ms(clock_system());
+    const int64_t base_ms = atomic_load_explicit(&booted_ms, memory_order_relaxed);
+    const int64_t log_time_ms = base_ms != 0 ? base_ms + boot_ms() : wall_ms;
+    return llabs(log_time_ms - wall_ms) > CLUSTER_TIME_TOLERANCE_MS ? log_time_ms : wall_ms;
+}
+
+static uint64_t read_monotonic_ns(const struct clock *clock)
+{
+    return clock_monotonic_ns(clock_system());
+}
+
+static int64_t read_wall_ms(const struct clock *clock)
+{
+    return cluster_time_ms();
+}
+
+static uint64_t read_boot_ns(const struct clock *clock)
+{
+    return clock_boot_ns(clock_system());
+}
+
+const struct clock *cluster_time_clock(void)
+{
+    static const struct clock clock = {read_monotonic_ns, read_wall_ms, read_boot_ns};
+    return &clock;
+}
+
+void cluster_time_set(int64_t log_time_ms)
+{
+    atomic_store_explicit(&booted_ms, log_time_ms != 0 ? log_time_ms - boot_ms() : 0,
+                          memory_order_relaxed);
+}
