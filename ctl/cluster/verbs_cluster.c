@@ -69,7 +69,8 @@ static bool is_refused_by(const struct node *nodes, size_t count, const char *id
 {
     for (size_t i = 0; i < count; i++) {
         if (strcmp(nodes[i].id, id) == 0) {
-            return warnings_is_refusal(nodes[i].answer);
+            return warnings_is_refusal(nodes[i].answer) ||
+                   (nodes[i].answer != NULL && nodes[i].answer->answer.is_wrong_port);
         }
     }
     return false;

@@ -75,6 +75,7 @@ static void wake_node(void *context)
 
 static int create_node(struct daemon *daemon, char *error, size_t error_size)
 {
+    cluster_time_expect();
     const struct config *config = daemon->config;
     struct node_options options = {
         .members = config->cluster.members,

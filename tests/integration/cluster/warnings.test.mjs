@@ -72,3 +72,16 @@ test('a wrong clock is named, and neither ends nor revives a token; a node that 
   odd.process.signal('SIGHUP');
   await until('the refusal', async () => (await warningsOf(cluster, flags)).includes(`${odd.id}: REFUSES`));
 });
+
+test('a node that starts with a wrong clock asks for a retry until it has heard the others', async (t) => {
+  const team = await (await Conversations.create()).start();
+  const { cluster, cluster: { nodes: [wrong, ...others] } } = team;
+  t.after(() => team.destroy());
+  await Promise.all(cluster.nodes.map(({ index }) => cluster.kill(index)));
+  setClock(wrong, YEAR_MS);
+  cluster.startNode(wrong.index);
+  const ask = async () => (await fetch(`http://${wrong.http}/status`, { headers: team.operator })).status;
+  assert.equal(await until('its port', ask), 503);
+  for (const { index } of others) cluster.startNode(index);
+  await until('the token to be accepted', async () => await ask() === 200);
+});

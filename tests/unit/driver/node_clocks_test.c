@@ -198,33 +198,33 @@ static void test_delayed_reports_are_not_taken_for_slow_clocks(void **state)
     assert_int_equal(net_status(scene->net, scene->leader).clock_offset_ms, 0);
 }
 
+static int64_t published_ms;
+
+static void take_time(int64_t log_time_ms)
+{
+    published_ms = log_time_ms;
+}
+
+static void test_only_a_time_that_a_majority_agrees_on_is_published(void **state)
+{
+    struct scene *scene = *state;
+    scene->net->nodes[scene->follower].node->options.on_log_time = take_time;
+    set_clock(scene, scene->follower, YEAR_MS);
+    net_run(scene->net, NS_PER_S);
+    assert_in_range(published_ms, 50 * YEAR_MS, 50 * YEAR_MS + YEAR_MS / 2);
+    const int lost[] = {scene->third, scene->leader};
+    for (size_t i = 0; i < 2; i++) {
+        net_isolate(scene->net, lost[i]);
+        net_run(scene->net, 3 * NS_PER_S);
+        published_ms = -1;
+        net_run(scene->net, NS_PER_S);
+        assert_int_equal(published_ms, -1);
+    }
+}
+
 int main(void)
 {
     log_set_level(LOG_LEVEL_ERROR);
-    static int64_t published_ms;
-
-    static void take_time(int64_t log_time_ms)
-    {
-        published_ms = log_time_ms;
-    }
-
-    static void test_only_a_time_that_a_majority_agrees_on_is_published(void **state)
-    {
-        struct scene *scene = *state;
-        scene->net->nodes[scene->follower].node->options.on_log_time = take_time;
-        set_clock(scene, scene->follower, YEAR_MS);
-        net_run(scene->net, NS_PER_S);
-        assert_in_range(published_ms, 50 * YEAR_MS, 50 * YEAR_MS + YEAR_MS / 2);
-        const int lost[] = {scene->third, scene->leader};
-        for (size_t i = 0; i < 2; i++) {
-            net_isolate(scene->net, lost[i]);
-            net_run(scene->net, 3 * NS_PER_S);
-            published_ms = -1;
-            net_run(scene->net, NS_PER_S);
-            assert_int_equal(published_ms, -1);
-        }
-    }
-
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {
         TEST(test_only_a_time_that_a_majority_agrees_on_is_published),
