@@ -3,7 +3,6 @@
 
 #include "cli/text.h"
 
-#include <grpc/status.h>
 #include <stdio.h>
 
 static void print_line(const char *node_id, const char *label, const char *text)

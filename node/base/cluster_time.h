@@ -11,7 +11,7 @@
 #define CLUSTER_TIME_WAIT_MS 10000
 
 /* Milliseconds since 1970. It is the wall clock if that is within the tolerance of log time, or if
- * no majority has agreed on a time since the start. */
+ * none is set. */
 int64_t cluster_time_ms(void);
 /* The system's clocks, with that as wall time. */
 const struct clock *cluster_time_clock(void);

@@ -288,9 +288,12 @@ static void publish_time(const struct node *node, bool is_agreed, int64_t elapse
     if (node->options.on_log_time == NULL) {
         return;
     }
+    /* Without agreement, only a later time is taken: an earlier one could revive credentials. */
+    const bool is_later =
+        !node->clocks.has_agreed && node->clocks.log_time_ms != 0 && node->clocks.correction_ms > 0;
     if (__builtin_popcount(voters_of(node)) <= 1) {
         node->options.on_log_time(0);
-    } else if (is_agreed && !has_stale_report(node)) {
+    } else if ((is_agreed || is_later) && !has_stale_report(node)) {
         node->options.on_log_time(node->clocks.log_time_ms + elapsed_ms);
     }
 }

@@ -222,12 +222,32 @@ static void test_only_a_time_that_a_majority_agrees_on_is_published(void **state
     }
 }
 
+static void test_without_agreement_a_restarted_node_takes_only_a_later_time(void **state)
+{
+    struct scene *scene = *state;
+    assert_dated(scene, 0);
+    net_isolate(scene->net, scene->third);
+    for (int sign = -1; sign <= 1; sign += 2) {
+        net_isolate(scene->net, scene->follower);
+        net_stop_node(scene->net, scene->follower);
+        set_clock(scene, scene->follower, sign * YEAR_MS);
+        net_start_node(scene->net, scene->follower);
+        scene->net->nodes[scene->follower].node->options.on_log_time = take_time;
+        net_connect(scene->net, scene->leader, scene->follower);
+        net_connect(scene->net, scene->follower, scene->leader);
+        published_ms = 0;
+        net_run(scene->net, 2 * NS_PER_S);
+        assert_int_equal(published_ms / YEAR_MS, sign < 0 ? 50 : 0);
+    }
+}
+
 int main(void)
 {
     log_set_level(LOG_LEVEL_ERROR);
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {
         TEST(test_only_a_time_that_a_majority_agrees_on_is_published),
+        TEST(test_without_agreement_a_restarted_node_takes_only_a_later_time),
         TEST(test_a_leader_within_the_limit_uses_its_own_clock),
         TEST(test_a_leader_that_jumps_uses_the_median_at_once),
         TEST(test_a_majority_may_move_the_time),
