@@ -106,9 +106,8 @@ int coverage_await(struct search *search, const struct search_request *request, 
         }
         search_wake(search);
     }
-    const uint64_t pass = search->pass; /* the next one may find that a pause is over */
     while (rc == 0 && *generation == search->generation &&
-           (search->is_damaged || (!are_reached(&goals) && search->paused_pass <= pass)) &&
+           (search->is_damaged || !are_reached(&goals)) &&
            patience_wait(&search->changed, lock, request->wait_until_ns, request->is_abandoned)) {
     }
     *is_covered = are_reached(&goals);

@@ -226,15 +226,11 @@ void *indexer_run(void *context)
     pthread_mutex_lock(lock);
     while (!search->is_stopping) {
         search->is_woken = false;
-        search->pass++;
         serve_requests(search);
         pthread_mutex_unlock(lock);
         bool has_more = index_some(search);
         uint64_t until_ns = now() + INTERVAL_NS;
         pthread_mutex_lock(lock);
-        if (atomic_load(&search->is_paused)) {
-            search->paused_pass = search->pass;
-        }
         pthread_cond_broadcast(&search->changed);
         while (!has_more && !search->is_woken && thread_wait_until(&search->wake, lock, until_ns)) {
         }

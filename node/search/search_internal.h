@@ -37,8 +37,6 @@ struct search {
     pthread_cond_t changed; /* for those who wait for it, or for the end of all scans */
     bool has_thread;
     bool is_woken;
-    uint64_t pass;        /* of the indexer: the last that began, */
-    uint64_t paused_pass; /* and the last that ended paused */
     bool is_stopping;
     bool is_readable;    /* scanners may be taken */
     bool is_damaged;     /* a search has found that */

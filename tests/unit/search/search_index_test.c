@@ -329,11 +329,6 @@ static void test_the_index_yields_its_space_and_only_readable_lag_counts(void **
     AWAIT(metric_of(&s, "paused") == 1);
     assert_int_equal(database_bytes(s.dir), 0);
     assert_true(is_partial_now(&s, "tea"));
-    const struct search_request patient = request_for(&s, "tea");
-    struct search_result result;
-    assert_int_equal(search_find(s.search, &patient, &result), 0);
-    assert_true(result.is_partial && clock_monotonic_ns(clock_system()) < patient.wait_until_ns);
-    search_result_finish(&result);
     s.spare_bytes = 2 * (uint64_t)SEARCH_PAUSE_BYTES;
     assert_int_equal(count_hits(&s, "tea"), 2);
     searching_close(&s);
