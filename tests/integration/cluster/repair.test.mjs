@@ -78,7 +78,12 @@ describe('a follower that lost something while it was down', () => {
   };
 
   test('notices that the last 4 KiB of its log are zeros, and heals', async () => {
-    await write(150);
+    await write(140);
+    // A follower that lags writes larger frames, and more than 4 KiB of them may be unmarked.
+    for (let i = 0; i < 10; i += 1) {
+      await write(1);
+      await allOf(cluster, victim);
+    }
     await restart(() => zeroEnd(victim, 4096));
     await victim.process.event('log_damaged');
     await victim.process.event('log_damaged', { where: /the end is lost/ });
