@@ -277,6 +277,37 @@ static int take_share(struct chat *chat, const struct record_key *list,
     return rc;
 }
 
+/* Keeps the id of a reaction that exists as `*earlier`, so that a retry after its removal does not
+ * bring it back. For such a retry, sets `*earlier` to what the first attempt returned. */
+static int dedupe_redundant(struct chat *chat, const struct overlay_channel *channel,
+                            const struct command *command, uint64_t *earlier)
+{
+    const struct record_key key = record_of_redundant_reactions(
+        apply_life_of(channel), command->target_sequence, command->author_id);
+    const struct redundant_reaction own =
+        redundant_reaction_of(command->client_message_id, *earlier);
+    struct buf list = {0};
+    int rc = get_record(chat, &key, &list);
+    const struct redundant_reaction *kept = (const void *)list.data;
+    const size_t count = list.size / sizeof(own);
+    size_t at = 0;
+    while (at < count && memcmp(kept[at].id_digest, own.id_digest, sizeof(own.id_digest)) != 0) {
+        at++;
+    }
+    if (at < count) {
+        *earlier = load_u64(kept[at].sequence);
+    } else if (rc == 0 && *earlier != 0) {
+        const size_t dropped = count < REDUNDANT_REACTIONS_MAX ? 0 : sizeof(own);
+        buf_append(&list, &own, sizeof(own));
+        rc = buf_failed(&list)
+                 ? ERR_NOMEM
+                 : change_record(chat, &key,
+                                 (struct bytes){list.data + dropped, list.size - dropped});
+    }
+    buf_finish(&list);
+    return rc;
+}
+
 static int prepare_reaction(struct chat *chat, const struct overlay_channel *channel,
                             const struct command *command, enum command_outcome *outcome,
                             uint64_t *repeated)
@@ -287,6 +318,10 @@ static int prepare_reaction(struct chat *chat, const struct overlay_channel *cha
         RECORD_KEY(reaction_list_record, apply_life_of(channel), command->target_sequence);
     uint64_t earlier = 0;
     int rc = get_sequence(chat, &key, &earlier);
+    if (rc == 0 && command->client_message_id.size > 0 &&
+        chat->applier.working.command_format >= COMMAND_RESTRICTIONS_FORMAT) {
+        rc = dedupe_redundant(chat, channel, command, &earlier);
+    }
     if (rc == 0 && earlier != 0) {
         *repeated = earlier;
         return 0;

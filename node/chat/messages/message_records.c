@@ -234,6 +234,20 @@ const struct record_type reaction_share_record = {
     .is_stale = messages_is_gone,
 };
 
+const struct record_type redundant_reactions_record = {
+    .name = "redundant reactions",
+    .format = 12,
+    .key = {KEY_TAG("m"), KEY_LIFE, KEY_SEQUENCE, KEY_TAG("d"), KEY_READER},
+    .value = {VALUE_LIST("ids", MEANS_BYTES, sizeof(struct redundant_reaction),
+                         REDUNDANT_REACTIONS_MAX)},
+    .on_export = NOT_EXPORTED,
+    .if_lost = "left out; a late retry of one can bring back a reaction that was removed",
+    .on_erasure = HAS_ONLY_A_HASH,
+    .on_channel_deletion = POLICY_REMOVED,
+    .on_restore = RESTORE_KEEPS,
+    .is_stale = messages_is_gone,
+};
+
 /* ---- channels ---- */
 
 const struct record_type read_mark_record = {
@@ -291,11 +305,6 @@ const struct record_type channel_end_record = {
 };
 
 const struct record_type *const message_records[] = {
-    &edit_list_record,
-    &reaction_list_record,
-    &reaction_record,
-    &reaction_share_record,
-    &read_mark_record,
-    &channel_end_record,
-    NULL,
+    &edit_list_record,           &reaction_list_record, &reaction_record,    &reaction_share_record,
+    &redundant_reactions_record, &read_mark_record,     &channel_end_record, NULL,
 };

@@ -46,8 +46,8 @@ uint64_t node_stranded_due_ns(const struct node *node);
 /* Moves a waiting command to requests.behind_stranded if its owner has a stranded one, or ends
  * it if it was overtaken. Returns whether it did either. */
 bool node_hold_behind_stranded(struct node *node, struct node_request *request);
-/* For the commands of a lost stream, the latest first. A redundant reaction leaves no id behind, so
- * it is not repeated if its owner may have removed it since. */
+/* For the commands of a lost stream, the latest first. Before format 12, a redundant reaction
+ * leaves no id behind, so none is repeated if its owner may have removed it since. */
 bool node_may_repeat_lost(const struct node_request *request);
 
 #endif

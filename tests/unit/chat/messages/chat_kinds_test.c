@@ -1,4 +1,5 @@
 /* Replies, edits, deletions, reactions, read marks and unread counts. */
+#include "chat/messages/records.h"
 #include "chat/messages/unread.h"
 #include "unit/chat/chat_fixture.h"
 
@@ -146,6 +147,77 @@ static void test_a_reaction_is_stored_once_until_it_is_taken_back(void **state)
     (void)expect_stored(&fixture, about("ann", MESSAGE_DELETE, 3, ""));
     expect_payload(&fixture, 3, NULL);
     assert_int_equal(expect_stored(&fixture, about("ann", MESSAGE_REACTION, 2, "+1")), 7);
+    fixture_close(&fixture);
+}
+
+static struct command reaction_with_id(const char *id)
+{
+    struct command command = about("ann", MESSAGE_REACTION, 2, "+1");
+    command.client_message_id = bytes_of_text(id);
+    return command;
+}
+
+static void expect_repeated(struct fixture *fixture, struct command command, uint64_t sequence)
+{
+    const struct command_result result = apply(fixture, command);
+    assert_int_equal(result.outcome, COMMAND_OK);
+    assert_true(result.deduplicated);
+    assert_int_equal(result.sequence, sequence);
+}
+
+static void use_format_12(struct fixture *fixture)
+{
+    const struct command finalize = {.kind = COMMAND_FINALIZE_12, .value = {"\14", 1}};
+    assert_int_equal(apply(fixture, finalize).outcome, COMMAND_OK);
+}
+
+static void test_a_retried_redundant_reaction_does_not_undo_its_removal(void **state)
+{
+    struct fixture fixture;
+    open_room(&fixture);
+    use_format_12(&fixture);
+    assert_int_equal(expect_stored(&fixture, reaction_with_id("laptop")), 3);
+    expect_repeated(&fixture, reaction_with_id("phone"), 3);
+    (void)expect_stored(&fixture, about("ann", MESSAGE_DELETE, 3, ""));
+    expect_repeated(&fixture, reaction_with_id("phone"), 3);
+    flush(&fixture);
+    fixture_restart(&fixture);
+    expect_repeated(&fixture, reaction_with_id("phone"), 3);
+
+    assert_int_equal(expect_stored(&fixture, reaction_with_id("again")), 5);
+    expect_repeated(&fixture, reaction_with_id("phone"), 3);
+    struct command other = reaction_with_id("phone");
+    other.author_id = bytes_of_text("bo");
+    assert_int_equal(expect_stored(&fixture, other), 6);
+    fixture_close(&fixture);
+}
+
+static void test_only_the_newest_redundant_reactions_are_remembered(void **state)
+{
+    struct fixture fixture;
+    open_room(&fixture);
+    use_format_12(&fixture);
+    (void)expect_stored(&fixture, reaction_with_id("first"));
+    for (int i = 0; i <= REDUNDANT_REACTIONS_MAX; i++) {
+        char id[16];
+        snprintf(id, sizeof(id), "id%d", i);
+        expect_repeated(&fixture, reaction_with_id(id), 3);
+    }
+    (void)expect_stored(&fixture, about("ann", MESSAGE_DELETE, 3, ""));
+    expect_repeated(&fixture, reaction_with_id("id1"), 3);
+    assert_int_equal(expect_stored(&fixture, reaction_with_id("id0")), 5);
+    fixture_close(&fixture);
+}
+
+/* The logs of earlier releases must replay as they were applied. */
+static void test_a_redundant_reaction_keeps_no_id_before_format_12(void **state)
+{
+    struct fixture fixture;
+    open_room(&fixture);
+    (void)expect_stored(&fixture, reaction_with_id("laptop"));
+    expect_repeated(&fixture, reaction_with_id("phone"), 3);
+    (void)expect_stored(&fixture, about("ann", MESSAGE_DELETE, 3, ""));
+    assert_int_equal(expect_stored(&fixture, reaction_with_id("phone")), 5);
     fixture_close(&fixture);
 }
 
@@ -476,6 +548,9 @@ int main(void)
         cmocka_unit_test(test_only_the_author_or_a_moderator_edits_and_deletes),
         cmocka_unit_test(test_a_missing_target_or_one_of_another_kind_is_not_found),
         cmocka_unit_test(test_a_reaction_is_stored_once_until_it_is_taken_back),
+        cmocka_unit_test(test_a_retried_redundant_reaction_does_not_undo_its_removal),
+        cmocka_unit_test(test_only_the_newest_redundant_reactions_are_remembered),
+        cmocka_unit_test(test_a_redundant_reaction_keeps_no_id_before_format_12),
         cmocka_unit_test(test_a_batch_of_reactions_takes_little_of_the_overlay),
         cmocka_unit_test(test_a_deletion_erases_the_payload_and_those_of_the_edits),
         cmocka_unit_test(test_stored_bytes_stay_and_so_does_the_history_of_replicas),

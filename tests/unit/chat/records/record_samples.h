@@ -518,6 +518,24 @@ static inline void samples_set_language(struct chat *chat, int64_t now_ms)
     samples_take(chat, &entry, now_ms);
 }
 
+/* In the channel of samples_name_channel(), a reaction is sent twice. */
+static inline void samples_repeat_reaction(struct chat *chat, int64_t now_ms)
+{
+    static const char *const ids[] = {"message", "reaction", "redundant"};
+    struct buf entry = {0};
+    for (size_t i = 0; i < RECORD_COUNT(ids); i++) {
+        command_encode(&(struct command){.kind = COMMAND_SEND_MESSAGE,
+                                         .channel_id = bytes_of_text("ship-it"),
+                                         .author_id = bytes_of_text("careful"),
+                                         .client_message_id = bytes_of_text(ids[i]),
+                                         .payload = {"+1", 2},
+                                         .message_kind = i > 0 ? MESSAGE_REACTION : MESSAGE_PLAIN,
+                                         .target_sequence = i > 0},
+                       &entry);
+        samples_take(chat, &entry, now_ms);
+    }
+}
+
 /* An image with an alias, and a deleted name. */
 static inline void samples_add_emoji(struct chat *chat, int64_t now_ms)
 {
@@ -598,6 +616,7 @@ static inline void samples_apply(struct samples *samples, struct store *store,
     samples_stream(samples->chat, samples->now_ms);
     samples_schedule(samples->chat, samples->now_ms);
     samples_name_channel(samples->chat, samples->now_ms);
+    samples_repeat_reaction(samples->chat, samples->now_ms);
     samples_add_emoji(samples->chat, samples->now_ms);
     samples_set_language(samples->chat, samples->now_ms);
     assert_int_equal(chat_flush(samples->chat, CHAT_FLUSH_NOW, 0), 0);
