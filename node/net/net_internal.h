@@ -60,7 +60,7 @@ struct net_connection {
     uint64_t costly_until_ns; /* its reads wait for their turn until then */
     uint64_t acked_bytes;     /* at the last net_check_backlog() */
     uint64_t drained_ns;      /* while it is blocked: when kernel_bytes last fell */
-    int kernel_bytes;         /* unacknowledged in the socket, at the last tick */
+    int kernel_bytes;         /* unacknowledged in the socket: the most since then */
     uint32_t owner;           /* 0: its address */
     bool had_backlog;         /* with acked_bytes */
     /* Set on arrival. */

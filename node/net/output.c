@@ -18,6 +18,7 @@
 #define LENT_BYTES_MIN 2048 /* smaller parts are cheaper to copy */
 #define PARTS_MAX 8
 #define RECORD_BYTES 16384      /* of TLS */
+#define DRAINED_BYTES_MIN 16384 /* in each stall_ms */
 #define STALLED_BYTES_MIN 16384 /* a smaller queue is not worth closing its connection */
 /* Most queues are sent at once, and are not worth attributing to their owner. */
 #define ATTRIBUTED_BYTES_MIN (96u << 10)
@@ -304,7 +305,7 @@ void net_flush_dirty(struct net_loop *loop, bool may_use_ring)
 }
 
 /* A socket becomes writable only when a third of its buffer is free, which may be over a megabyte.
- * So a slow reader's progress shows only in the kernel's queue. */
+ * So a slow reader's progress shows only in the kernel's queue. A trickle does not count. */
 static bool is_stalled(struct net_connection *connection)
 {
     const uint64_t now_ns = connection->loop->now_ns;
@@ -314,10 +315,12 @@ static bool is_stalled(struct net_connection *connection)
         return false;
     }
     if (ioctl(connection->watcher.fd, SIOCOUTQ, &queued) == 0 &&
-        queued < connection->kernel_bytes) {
+        queued <= connection->kernel_bytes - DRAINED_BYTES_MIN) {
         connection->drained_ns = now_ns;
+        connection->kernel_bytes = queued;
+    } else if (queued > connection->kernel_bytes) {
+        connection->kernel_bytes = queued;
     }
-    connection->kernel_bytes = queued;
     return now_ns - connection->progress_ns > limit_ns &&
            now_ns - connection->drained_ns > limit_ns;
 }

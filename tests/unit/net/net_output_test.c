@@ -231,9 +231,11 @@ static int kernel_bytes(const struct peer *peer)
     return queued;
 }
 
-static void test_a_reader_that_only_drains_the_kernels_buffer_is_not_stalled(void **state)
+/* Returns a client that has been blocked for 2 of 3 s, and then drains `bytes` or a little more. */
+static struct peer *drain_kernels_buffer(int bytes)
 {
     bench.protocol.stall_ms = 3000;
+    bench.client_buffer_bytes = 2048;
     start_port();
     struct peer *slow = connect_peer();
     const int fd = net_descriptor(slow->net);
@@ -246,11 +248,24 @@ static void test_a_reader_that_only_drains_the_kernels_buffer_is_not_stalled(voi
     pass_ms(2000);
     int before = 0;
     ON_LOOP(slow, before = kernel_bytes(slow));
-    uint8_t block[4096];
-    UNTIL((recv(slow->fd, block, sizeof(block), 0), HOLDS(kernel_bytes(slow) < before)));
+    uint8_t block[1024];
+    UNTIL((recv(slow->fd, block, sizeof(block), 0), HOLDS(kernel_bytes(slow) <= before - bytes)));
+    return slow;
+}
+
+static void test_a_reader_that_only_drains_the_kernels_buffer_is_not_stalled(void **state)
+{
+    struct peer *slow = drain_kernels_buffer(16384);
     pass_ms(2000);
     assert_true(HOLDS(slow->closed == 0));
     UNTIL((pass_ms(4000), HOLDS(slow->closed == 1)));
+}
+
+static void test_a_trickle_does_not_keep_a_connection(void **state)
+{
+    struct peer *slow = drain_kernels_buffer(1);
+    pass_ms(2000);
+    assert_true(HOLDS(slow->closed == 1));
 }
 
 int main(void)
@@ -269,6 +284,7 @@ int main(void)
         PLAIN(test_a_refused_charge_counts_as_short_memory_and_spares_small_queues),
         PLAIN(test_stall_ms_counts_from_the_last_progress),
         PLAIN(test_a_reader_that_only_drains_the_kernels_buffer_is_not_stalled),
+        PLAIN(test_a_trickle_does_not_keep_a_connection),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

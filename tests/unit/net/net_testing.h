@@ -44,6 +44,7 @@ static struct {
     int number;
     struct budget memory;
     SSL_CTX *client_tls;
+    int client_buffer_bytes; /* for receiving; 0: the default */
     struct peer peers[PEERS_MAX];
     size_t peer_count;
     struct net_task gate;
@@ -231,6 +232,8 @@ static inline int dial(unsigned host)
     CHECK(fd >= 0);
     CHECK(setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on)) == 0);
     CHECK(setsockopt(fd, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof(on)) == 0);
+    CHECK(bench.client_buffer_bytes == 0 ||
+          setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &bench.client_buffer_bytes, sizeof(int)) == 0);
     CHECK(bind(fd, (const struct sockaddr *)&from, sizeof(from)) == 0);
     if (connect(fd, (const struct sockaddr *)&to, sizeof(to)) != 0) {
         close(fd);
