@@ -172,6 +172,9 @@ struct auth_login {
     char label[AUTH_LABEL_BYTES_MAX];
 };
 
+/* Whether a wrong clock on this node could have caused the failure. */
+bool auth_depends_on_clock(enum auth_result result, const struct auth_login *login);
+
 enum auth_scheme { AUTH_SCHEME_NONE, AUTH_SCHEME_BEARER, AUTH_SCHEME_BASIC, AUTH_SCHEME_OTHER };
 
 /* Splits the value of an `authorization` header. `*credentials` is a view behind the scheme. An

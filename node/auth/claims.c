@@ -52,6 +52,18 @@ bool auth_claim_is(const json_t *claims, const char *name, const char *expected)
     return is_text(json_object_get(claims, name), expected);
 }
 
+static const char not_begun[] = "is not valid yet (nbf)";
+static const char not_issued[] = "was issued in the future (iat)";
+static const char too_lasting[] = "lives longer than auth.jwt.max_lifetime";
+
+bool auth_depends_on_clock(enum auth_result result, const struct auth_login *login)
+{
+    return result == AUTH_TOKEN_EXPIRED ||
+           (result == AUTH_TOKEN_INVALID &&
+            (login->reason == not_begun || login->reason == not_issued ||
+             login->reason == too_lasting));
+}
+
 /* Returns NULL, or why the token's times make it invalid. */
 static const char *check_times(const struct auth_rules *rules, const json_t *claims, int64_t now_ms,
                                int64_t max_lifetime_ms, int64_t *expires_ms)
@@ -71,15 +83,15 @@ static const char *check_times(const struct auth_rules *rules, const json_t *cla
         return "has no exp";
     }
     if (has_begin && begin_ms > now_ms + rules->clock_skew_ms) {
-        return "is not valid yet (nbf)";
+        return not_begun;
     }
     if (has_issued && issued_ms > now_ms + rules->clock_skew_ms) {
-        return "was issued in the future (iat)";
+        return not_issued;
     }
     /* Without iat the issuer's clock is not known, and may be ahead. */
     int64_t start_ms = has_issued ? issued_ms : now_ms + rules->clock_skew_ms;
     if (expiry_ms - start_ms > max_lifetime_ms) {
-        return "lives longer than auth.jwt.max_lifetime";
+        return too_lasting;
     }
     *expires_ms = expiry_ms + rules->clock_skew_ms;
     return NULL;

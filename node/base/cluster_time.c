@@ -4,8 +4,8 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-static _Atomic int64_t booted_ms;        /* 0: unknown */
-static _Atomic int64_t pending_until_ms; /* of the boot clock */
+static _Atomic int64_t booted_ms; /* 0: unknown */
+static atomic_bool is_pending;
 
 static int64_t boot_ms(void)
 {
@@ -45,15 +45,15 @@ void cluster_time_set(int64_t log_time_ms)
 {
     atomic_store_explicit(&booted_ms, log_time_ms != 0 ? log_time_ms - boot_ms() : 0,
                           memory_order_relaxed);
-    atomic_store(&pending_until_ms, 0);
+    atomic_store(&is_pending, false);
 }
 
 void cluster_time_expect(void)
 {
-    atomic_store(&pending_until_ms, boot_ms() + CLUSTER_TIME_WAIT_MS);
+    atomic_store(&is_pending, true);
 }
 
 bool cluster_time_is_pending(void)
 {
-    return boot_ms() < atomic_load(&pending_until_ms);
+    return atomic_load(&is_pending);
 }

@@ -8,7 +8,6 @@
 #include <stdbool.h>
 
 #define CLUSTER_TIME_TOLERANCE_MS 5000
-#define CLUSTER_TIME_WAIT_MS 10000
 
 /* Milliseconds since 1970. It is the wall clock if that is within the tolerance of log time, or if
  * none is set. */
@@ -17,7 +16,7 @@ int64_t cluster_time_ms(void);
 const struct clock *cluster_time_clock(void);
 /* Sets the log time of this moment; 0: none. */
 void cluster_time_set(int64_t log_time_ms);
-/* At the start. The time is then pending until it is set, for CLUSTER_TIME_WAIT_MS at most. */
+/* At the start. The time is then pending until it is set. */
 void cluster_time_expect(void);
 bool cluster_time_is_pending(void);
 

@@ -61,6 +61,7 @@ static int apply_entry(struct node *node, raft_index index, size_t *parts)
         rc = chat_apply(node->chat, index, term, entry.data, &result);
         if (rc == 0) {
             (void)node_note_format(node, entry.data);
+            node_note_stamp(node, entry.data);
             node_note_stored(node, entry.data, term, &result);
             node_note_freed(node, index, entry.data, &result);
         }

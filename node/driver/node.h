@@ -217,7 +217,7 @@ struct node_options {
     uint64_t heartbeat_interval_ns;
     uint64_t read_patience_ns;    /* see raft_options */
     uint64_t max_clock_offset_ns; /* wall clocks within this of each other agree (clocks.h) */
-    /* Optional. Gets the log time whenever credentials may go by it; 0: there is only one voter. */
+    /* Optional. Gets the log time whenever credentials may go by it; 0: by this node's clock. */
     void (*on_log_time)(int64_t log_time_ms);
     uint32_t requests_max; /* limit of open requests; more are OVERLOADED */
     uint64_t seed;         /* must differ between processes */

@@ -1,4 +1,5 @@
 /* Exchanges wall clocks with the other members and derives log time from them. */
+#include "base/cluster_time.h"
 #include "base/log.h"
 #include "driver/node_internal.h"
 
@@ -157,6 +158,14 @@ void node_clocks_init(struct node *node)
     node->clocks.booted_ms = clock_wall_ms(clock) - ms_of(clock_boot_ns(clock));
 }
 
+void node_note_stamp(struct node *node, struct bytes command)
+{
+    if (!node->clocks.has_agreed) {
+        node->clocks.logged_ms =
+            clamp(command_stamp_of(command), node->clocks.logged_ms, WALL_MS_MAX);
+    }
+}
+
 bool node_log_time(const struct node *node, int64_t *out)
 {
     if (is_only_voter(node)) {
@@ -288,13 +297,14 @@ static void publish_time(const struct node *node, bool is_agreed, int64_t elapse
     if (node->options.on_log_time == NULL) {
         return;
     }
-    /* Without agreement, only a later time is taken: an earlier one could revive credentials. */
-    const bool is_later =
-        !node->clocks.has_agreed && node->clocks.log_time_ms != 0 && node->clocks.correction_ms > 0;
+    /* Without agreement, an earlier time is not taken: it could revive credentials. */
+    const bool is_not_earlier = !node->clocks.has_agreed && node->clocks.log_time_ms != 0 &&
+                                node->clocks.correction_ms >= -CLUSTER_TIME_TOLERANCE_MS;
     if (__builtin_popcount(voters_of(node)) <= 1) {
         node->options.on_log_time(0);
-    } else if ((is_agreed || is_later) && !has_stale_report(node)) {
-        node->options.on_log_time(node->clocks.log_time_ms + elapsed_ms);
+    } else if ((is_agreed || is_not_earlier) && !has_stale_report(node)) {
+        const bool is_own = !is_agreed && node->clocks.correction_ms <= 0;
+        node->options.on_log_time(is_own ? 0 : node->clocks.log_time_ms + elapsed_ms);
     }
 }
 

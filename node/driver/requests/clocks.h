@@ -42,7 +42,7 @@ struct node_clocks {
     uint64_t report_ns;                      /* when the next reports are due */
     bool has_agreed;
     int64_t agreed_ms; /* the last time that a majority agreed on, minus the monotonic clock */
-    int64_t logged_ms; /* of the newest command in the log at the start; 0: none */
+    int64_t logged_ms; /* of the newest command in the log, until has_agreed; 0: none */
     int64_t booted_ms; /* wall clock minus boot clock: the highest value that was no jump */
     /* As of the last reports that this node sent: */
     int64_t log_time_ms;   /* 0: unknown */
@@ -52,6 +52,8 @@ struct node_clocks {
 };
 
 void node_clocks_init(struct node *node);
+/* For each applied command. A clock that was stopped with its node fits the log only until then. */
+void node_note_stamp(struct node *node, struct bytes command);
 /* Sets `out` to the log time of this moment. Returns false while it is unknown. */
 bool node_log_time(const struct node *node, int64_t *out);
 /* Returns this node's clock with the last known correction. Cheap, and available on every node. */

@@ -235,10 +235,32 @@ static void test_without_agreement_a_restarted_node_takes_only_a_later_time(void
         scene->net->nodes[scene->follower].node->options.on_log_time = take_time;
         net_connect(scene->net, scene->leader, scene->follower);
         net_connect(scene->net, scene->follower, scene->leader);
-        published_ms = 0;
+        published_ms = -YEAR_MS;
         net_run(scene->net, 2 * NS_PER_S);
-        assert_int_equal(published_ms / YEAR_MS, sign < 0 ? 50 : 0);
+        assert_int_equal(published_ms / YEAR_MS, sign < 0 ? 50 : -1);
     }
+}
+
+static void test_a_clock_that_was_stopped_with_its_node_yields_to_new_commands(void **state)
+{
+    struct scene *scene = *state;
+    assert_dated(scene, 0);
+    net_isolate(scene->net, scene->follower);
+    set_clock(scene, scene->leader, YEAR_MS);
+    set_clock(scene, scene->third, YEAR_MS);
+    net_run(scene->net, 2 * NS_PER_S);
+    net_stop_node(scene->net, scene->follower);
+    net_start_node(scene->net, scene->follower);
+    net_isolate(scene->net, scene->third);
+    scene->net->nodes[scene->follower].node->options.on_log_time = take_time;
+    net_connect(scene->net, scene->leader, scene->follower);
+    net_connect(scene->net, scene->follower, scene->leader);
+    published_ms = -1;
+    net_run(scene->net, 3 * NS_PER_S);
+    assert_int_equal(published_ms, 0);
+    assert_dated(scene, YEAR_MS);
+    net_run(scene->net, NS_PER_S);
+    assert_int_equal(published_ms / YEAR_MS, 51);
 }
 
 int main(void)
@@ -248,6 +270,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_only_a_time_that_a_majority_agrees_on_is_published),
         TEST(test_without_agreement_a_restarted_node_takes_only_a_later_time),
+        TEST(test_a_clock_that_was_stopped_with_its_node_yields_to_new_commands),
         TEST(test_a_leader_within_the_limit_uses_its_own_clock),
         TEST(test_a_leader_that_jumps_uses_the_median_at_once),
         TEST(test_a_majority_may_move_the_time),
