@@ -75,7 +75,6 @@ static void wake_node(void *context)
 
 static int create_node(struct daemon *daemon, char *error, size_t error_size)
 {
-    cluster_time_expect();
     const struct config *config = daemon->config;
     struct node_options options = {
         .members = config->cluster.members,
@@ -129,6 +128,7 @@ static int create_node(struct daemon *daemon, char *error, size_t error_size)
     }
     char reason[256] = "";
     int rc = node_create(&options, &daemon->node, reason, sizeof(reason));
+    cluster_time_expect(); /* a time that the node has taken from its log is not confirmed either */
     if (rc != 0) {
         snprintf(error, error_size, "%s: %s", config->cluster.data_dir, reason);
     }

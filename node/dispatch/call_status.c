@@ -1,5 +1,6 @@
 /* Statuses of calls: from outcomes and errors, and their encoding. */
 #include "base/check.h"
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/unconst.h"
 #include "dispatch/command_rows.h"
@@ -313,6 +314,13 @@ void dispatch_status_of_trim(const struct channel_info *channel, struct dispatch
 void dispatch_status_of_login(enum auth_result result, const char *reason,
                               struct dispatch_status *status)
 {
+    /* Clients discard a token that is called expired or invalid. */
+    if (cluster_time_is_pending() &&
+        auth_depends_on_clock(result, &(struct auth_login){.reason = reason})) {
+        dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
+                            "no other node has confirmed the clock of this one: try again");
+        return;
+    }
     const char *text = "the credential is not valid here";
     switch (result) {
     case AUTH_OK:

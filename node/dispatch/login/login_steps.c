@@ -55,12 +55,10 @@ static void note_refusal(struct dispatch *dispatch, const struct dispatch_login 
 void login_set_result(struct dispatch *dispatch, struct dispatch_login *login,
                       enum auth_result result, const struct auth_login *told, const char *address)
 {
-    /* Clients discard a token that is called expired or invalid. */
-    if (cluster_time_is_pending() && auth_depends_on_clock(result, told)) {
-        dispatch_status_set(&login->status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
-                            "no other node has confirmed the clock of this one: try again");
-    } else if (result != AUTH_OK) {
+    if (result != AUTH_OK) {
         dispatch_status_of_login(result, told->reason, &login->status);
+    }
+    if (result != AUTH_OK && login->status.code != DISPATCH_UNAVAILABLE) {
         note_refusal(dispatch, login, told->label, address);
     }
 }

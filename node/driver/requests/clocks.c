@@ -156,6 +156,10 @@ void node_clocks_init(struct node *node)
     node->clocks.logged_ms = read_logged_time(node->wal);
     const struct clock *clock = node->options.clock;
     node->clocks.booted_ms = clock_wall_ms(clock) - ms_of(clock_boot_ns(clock));
+    /* Calls that are admitted now run as soon as there is a leader. */
+    if (node->options.on_log_time != NULL && node->clocks.logged_ms > clock_wall_ms(clock)) {
+        node->options.on_log_time(node->clocks.logged_ms);
+    }
 }
 
 void node_note_stamp(struct node *node, struct bytes command)

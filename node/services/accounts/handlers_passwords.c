@@ -215,7 +215,8 @@ static void prepare_notice(struct account_work *task, const struct account_token
     buf_finish(&memory);
 }
 
-/* Errors: ERR_NOT_FOUND (the code is not valid), those of the store. */
+/* Errors: ERR_NOT_FOUND (the code is not valid), ERR_TIMEOUT (it has expired by a clock that may be
+ * wrong), those of the store. */
 static int check_code(struct account_work *task, bool *is_reset)
 {
     struct chat *chat = task->work->dispatch->chat;
@@ -234,9 +235,11 @@ static int check_code(struct account_work *task, bool *is_reset)
     struct account_token invite;
     int rc = chat_find_token(chat, task->proof, &memory, &invite);
     if (rc == 0 &&
-        (invite.kind != ACCOUNT_INVITE || !bytes_equal(invite.hash, task->change.proof) ||
-         (int64_t)invite.expires_ms <= cluster_time_ms())) {
+        (invite.kind != ACCOUNT_INVITE || !bytes_equal(invite.hash, task->change.proof))) {
         rc = ERR_NOT_FOUND;
+    }
+    if (rc == 0 && (int64_t)invite.expires_ms <= cluster_time_ms()) {
+        rc = cluster_time_is_pending() ? ERR_TIMEOUT : ERR_NOT_FOUND;
     }
     if (rc == 0) {
         *is_reset = invite.user_id.size > 0;
@@ -282,6 +285,9 @@ static void register_check(struct catch_up *catch_up, const struct dispatch_stat
     int rc = check_code(task, &is_reset);
     if (rc == ERR_NOT_FOUND) {
         work_refuse(work, COMMAND_INVITE_INVALID);
+    } else if (rc == ERR_TIMEOUT) {
+        dispatch_status_of_login(AUTH_TOKEN_EXPIRED, NULL, &work->call->status);
+        dispatch_finish_work(work, NULL);
     } else if (rc != 0) {
         work_finish_with_error(work, rc);
     } else if (((is_reset && request->user_id[0] == '\0') ||

@@ -72,21 +72,3 @@ test('a wrong clock is named, and neither ends nor revives a token; a node that 
   odd.process.signal('SIGHUP');
   await until('the refusal', async () => (await warningsOf(cluster, flags)).includes(`${odd.id}: REFUSES`));
 });
-
-test('a node that starts with a wrong clock asks for a retry until the others have confirmed a time', async (t) => {
-  const team = await (await Conversations.create()).start();
-  const { cluster, cluster: { nodes: [wrong, second, third] } } = team;
-  t.after(() => team.destroy());
-  const ask = async () => (await fetch(`http://${wrong.http}/status`, { headers: team.operator })).status;
-  for (const errorMs of [-YEAR_MS, YEAR_MS]) {
-    await Promise.all(cluster.nodes.map(({ index }) => cluster.kill(index)));
-    setClock(wrong, errorMs);
-    cluster.startNode(wrong.index);
-    assert.equal(await until('its port', ask), 503);
-    cluster.startNode(second.index);
-    await wrong.process.event('clock_offset');
-    if (errorMs > 0) assert.equal(await ask(), 503);
-    cluster.startNode(third.index);
-    await until('the token to be accepted', async () => await ask() === 200);
-  }
-});

@@ -1,0 +1,63 @@
+// A node that has started with a wrong clock, before a majority has agreed on the time.
+// Long: it restarts a cluster for each case.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { Team, bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
+import { DAY_MS, YEAR_MS, setClock } from '../lib/clock.mjs';
+import { until } from '../lib/cluster.mjs';
+import { PASSWORD } from '../lib/logins.mjs';
+import { inSeconds } from '../lib/tokens.mjs';
+import { WsClient } from '../lib/websocket.mjs';
+
+const RETRY = 'UNAVAILABLE NO_QUORUM';
+let team, cluster, wrong, second, third;
+
+before(async () => {
+  team = await (await Team.create()).start();
+  ({ cluster } = team);
+  [wrong, second, third] = cluster.nodes;
+});
+after(() => team.destroy());
+
+const ask = (headers) => outcomeOf(team.connect(wrong, headers, 'Status'));
+const dated = (iat, exp) => bearer(team.issuer.token('operator', ['admin'], { iat: inSeconds(iat), exp: inSeconds(exp) }));
+
+async function startAlone(errorMs) {
+  await Promise.all(cluster.nodes.map(({ index }) => cluster.kill(index)));
+  setClock(wrong, errorMs);
+  cluster.startNode(wrong.index);
+  await until('its port', () => ask(team.operator));
+}
+
+test('far behind, it accepts no token that its log shows to be expired, and rejects no new one', async () => {
+  await startAlone(-YEAR_MS);
+  const expired = dated(-YEAR_MS / 1000 - 600, -YEAR_MS / 1000 + 600);
+  assert.equal(await ask(expired), RETRY);
+  assert.equal(await ask(dated(3000, 4000)), RETRY);
+  for (const { index } of [second, third]) cluster.startNode(index);
+  await until('the final refusal', async () => await ask(expired) === 'UNAUTHENTICATED TOKEN_EXPIRED');
+  assert.equal(await ask(team.operator), 'OK');
+});
+
+test('far ahead, it ends no token, invite or WebSocket while the third node is down', async () => {
+  const code = await team.invite({ roles: ['member'] });
+  await startAlone(YEAR_MS);
+  assert.equal(await ask(team.operator), RETRY);
+  cluster.startNode(second.index);
+  await wrong.process.event('clock_offset');
+  await until('a quorum', async () => (await fetch(`http://${wrong.http}/readyz`)).ok);
+  assert.equal(await ask(team.operator), RETRY);
+  const register = () => outcomeOf(team.connect(wrong, {}, 'Register', { code, userId: 'ann', password: PASSWORD }));
+  assert.equal(await register(), RETRY);
+
+  const lasting = dated(YEAR_MS / 1000, YEAR_MS / 1000 + 600);
+  const ws = await WsClient.open(wrong.http);
+  await callOn(ws, 'Authenticate', { token: lasting.authorization.replace('Bearer ', '') });
+  setClock(wrong, YEAR_MS + DAY_MS);
+  ws.socket.send(JSON.stringify({ jsonrpc: '2.0', id: 'late', method: 'WhoAmI', params: {} }));
+  assert.equal((await ws.closed).code, 1013);
+
+  cluster.startNode(third.index);
+  await until('the token to be accepted', async () => await ask(team.operator) === 'OK');
+  assert.equal(await register(), 'OK');
+});
