@@ -17,7 +17,11 @@ int64_t cluster_time_ms(void)
     const int64_t wall_ms = clock_wall_ms(clock_system());
     const int64_t base_ms = atomic_load_explicit(&booted_ms, memory_order_relaxed);
     const int64_t log_time_ms = base_ms != 0 ? base_ms + boot_ms() : wall_ms;
-    return llabs(log_time_ms - wall_ms) > CLUSTER_TIME_TOLERANCE_MS ? log_time_ms : wall_ms;
+    if (llabs(log_time_ms - wall_ms) <= CLUSTER_TIME_TOLERANCE_MS) {
+        return wall_ms;
+    }
+    /* A pending time is only a lower bound, and the clock may have been corrected since. */
+    return wall_ms > log_time_ms && cluster_time_is_pending() ? wall_ms : log_time_ms;
 }
 
 static uint64_t read_monotonic_ns(const struct clock *clock)

@@ -238,8 +238,9 @@ static int check_code(struct account_work *task, bool *is_reset)
         (invite.kind != ACCOUNT_INVITE || !bytes_equal(invite.hash, task->change.proof))) {
         rc = ERR_NOT_FOUND;
     }
+    const bool is_time_pending = cluster_time_is_pending();
     if (rc == 0 && (int64_t)invite.expires_ms <= cluster_time_ms()) {
-        rc = cluster_time_is_pending() ? ERR_TIMEOUT : ERR_NOT_FOUND;
+        rc = is_time_pending ? ERR_TIMEOUT : ERR_NOT_FOUND;
     }
     if (rc == 0) {
         *is_reset = invite.user_id.size > 0;
@@ -286,7 +287,8 @@ static void register_check(struct catch_up *catch_up, const struct dispatch_stat
     if (rc == ERR_NOT_FOUND) {
         work_refuse(work, COMMAND_INVITE_INVALID);
     } else if (rc == ERR_TIMEOUT) {
-        dispatch_status_of_login(AUTH_TOKEN_EXPIRED, NULL, &work->call->status);
+        dispatch_status_set(&work->call->status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
+                            "this node cannot tell yet whether the code has expired: try again");
         dispatch_finish_work(work, NULL);
     } else if (rc != 0) {
         work_finish_with_error(work, rc);

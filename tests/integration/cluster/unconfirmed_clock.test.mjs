@@ -34,6 +34,9 @@ test('far behind, it accepts no token that its log shows to be expired, and reje
   const expired = dated(-YEAR_MS / 1000 - 600, -YEAR_MS / 1000 + 600);
   assert.equal(await ask(expired), RETRY);
   assert.equal(await ask(dated(3000, 4000)), RETRY);
+  setClock(wrong, 3500_000);
+  assert.equal(await ask(dated(3000, 4000)), 'OK', 'a clock that passes the log counts again');
+  setClock(wrong, -YEAR_MS);
   for (const { index } of [second, third]) cluster.startNode(index);
   await until('the final refusal', async () => await ask(expired) === 'UNAUTHENTICATED TOKEN_EXPIRED');
   assert.equal(await ask(team.operator), 'OK');
