@@ -13,8 +13,10 @@ bool net_check_backlog(struct net_connection *connection)
         getsockopt(connection->watcher.fd, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) {
         return false;
     }
+    /* The end of a backlog may be short. */
+    const uint64_t needed_bytes = info.tcpi_notsent_bytes > 0 ? NET_DRAINED_BYTES_MIN : 1;
     const bool has_advanced =
-        connection->had_backlog && info.tcpi_bytes_acked > connection->acked_bytes;
+        connection->had_backlog && info.tcpi_bytes_acked >= connection->acked_bytes + needed_bytes;
     connection->had_backlog = info.tcpi_notsent_bytes > 0;
     connection->acked_bytes = info.tcpi_bytes_acked;
     return has_advanced;

@@ -8,6 +8,7 @@
 
 #include <pthread.h>
 
+#define NET_DRAINED_BYTES_MIN 16384 /* less in one period of a slow client is no progress */
 #define NET_LISTENERS_MAX (3 * LISTEN_ADDRESSES_MAX)
 
 enum net_place {

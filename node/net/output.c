@@ -18,7 +18,6 @@
 #define LENT_BYTES_MIN 2048 /* smaller parts are cheaper to copy */
 #define PARTS_MAX 8
 #define RECORD_BYTES 16384      /* of TLS */
-#define DRAINED_BYTES_MIN 16384 /* in each stall_ms */
 #define STALLED_BYTES_MIN 16384 /* a smaller queue is not worth closing its connection */
 /* Most queues are sent at once, and are not worth attributing to their owner. */
 #define ATTRIBUTED_BYTES_MIN (96u << 10)
@@ -315,7 +314,7 @@ static bool is_stalled(struct net_connection *connection)
         return false;
     }
     if (ioctl(connection->watcher.fd, SIOCOUTQ, &queued) == 0 &&
-        queued <= connection->kernel_bytes - DRAINED_BYTES_MIN) {
+        queued <= connection->kernel_bytes - NET_DRAINED_BYTES_MIN) {
         connection->drained_ns = now_ns;
         connection->kernel_bytes = queued;
     } else if (queued > connection->kernel_bytes) {

@@ -261,6 +261,20 @@ static void test_a_reader_that_only_drains_the_kernels_buffer_is_not_stalled(voi
     UNTIL((pass_ms(4000), HOLDS(slow->closed == 1)));
 }
 
+static void test_a_trickle_does_not_excuse_a_late_pong(void **state)
+{
+    struct peer *slow = drain_kernels_buffer(1);
+    const int steps[] = {1, 2 * NET_DRAINED_BYTES_MIN};
+    for (size_t i = 0; i < 2; i++) {
+        ON_LOOP(slow, (void)net_check_backlog(slow->net));
+        const int before = kernel_bytes(slow);
+        uint8_t block[1024];
+        UNTIL((recv(slow->fd, block, sizeof(block), 0),
+               HOLDS(kernel_bytes(slow) <= before - steps[i])));
+        assert_int_equal(HOLDS(net_check_backlog(slow->net)), i == 1);
+    }
+}
+
 static void test_a_trickle_does_not_keep_a_connection(void **state)
 {
     struct peer *slow = drain_kernels_buffer(1);
@@ -284,6 +298,7 @@ int main(void)
         PLAIN(test_a_refused_charge_counts_as_short_memory_and_spares_small_queues),
         PLAIN(test_stall_ms_counts_from_the_last_progress),
         PLAIN(test_a_reader_that_only_drains_the_kernels_buffer_is_not_stalled),
+        PLAIN(test_a_trickle_does_not_excuse_a_late_pong),
         PLAIN(test_a_trickle_does_not_keep_a_connection),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
