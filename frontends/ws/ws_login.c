@@ -147,7 +147,7 @@ bool ws_login_refresh(struct ws *ws)
     struct principal *before = dispatch_keep_principal(ws->session.caller.principal);
     bool is_valid = dispatch_refresh_principal(dispatch, &ws->session.caller.principal);
     const struct principal *after = ws->session.caller.principal;
-    if (!is_valid && cluster_time_is_pending()) {
+    if (!is_valid && cluster_time_is_in_doubt(dispatch_identify(before).expires_ms)) {
         ws_close(ws, WS_CLOSE_OVERLOADED, "the credential cannot be checked now", false);
     } else if (!is_valid) {
         ws_close(ws, WS_CLOSE_LOGGED_OUT, "the credential is not valid any more", false);

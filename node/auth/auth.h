@@ -156,7 +156,8 @@ enum auth_result {
     AUTH_SECOND_FACTOR_REQUIRED, /* the password is right, but does not suffice */
     /* No key has the token's kid, but the provider may have published one since the last fetch. */
     AUTH_KEY_UNKNOWN,
-    AUTH_NO_MEMORY, /* not the client's fault: RESOURCE_EXHAUSTED */
+    AUTH_TIME_IN_DOUBT, /* it has expired by one of two clocks: UNAVAILABLE */
+    AUTH_NO_MEMORY,     /* not the client's fault: RESOURCE_EXHAUSTED */
 };
 
 /* "TOKEN_MISSING" and the others' reasons as errors carry them; "" for AUTH_OK. */

@@ -32,6 +32,8 @@ const char *auth_result_text(enum auth_result result)
         return "SECOND_FACTOR_REQUIRED";
     case AUTH_TOKEN_EXPIRED:
         return "TOKEN_EXPIRED";
+    case AUTH_TIME_IN_DOUBT:
+        return "NO_QUORUM";
     case AUTH_NO_MEMORY:
         break;
     }

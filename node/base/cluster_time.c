@@ -4,7 +4,8 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-static _Atomic int64_t booted_ms; /* 0: unknown */
+static _Atomic int64_t booted_ms;       /* 0: unknown */
+static _Atomic int64_t rival_booted_ms; /* 0: none */
 static atomic_bool is_pending;
 
 static int64_t boot_ms(void)
@@ -60,4 +61,28 @@ void cluster_time_expect(void)
 bool cluster_time_is_pending(void)
 {
     return atomic_load(&is_pending);
+}
+
+void cluster_time_set_rival(int64_t wall_ms)
+{
+    atomic_store(&rival_booted_ms, wall_ms != 0 ? wall_ms - boot_ms() : 0);
+}
+
+int64_t cluster_time_rival_ms(void)
+{
+    const int64_t base_ms = atomic_load(&rival_booted_ms);
+    return base_ms != 0 ? base_ms + boot_ms() : 0;
+}
+
+int64_t cluster_time_latest_ms(void)
+{
+    const int64_t now_ms = cluster_time_ms();
+    const int64_t rival_ms = cluster_time_rival_ms();
+    return rival_ms > now_ms ? rival_ms : now_ms;
+}
+
+bool cluster_time_is_in_doubt(int64_t expires_ms)
+{
+    return cluster_time_is_pending() ||
+           (expires_ms > cluster_time_ms() && expires_ms <= cluster_time_latest_ms());
 }

@@ -20,4 +20,13 @@ void cluster_time_set(int64_t log_time_ms);
 void cluster_time_expect(void);
 bool cluster_time_is_pending(void);
 
+/* Sets what a later clock of another node shows now, while nothing decides between the two; 0:
+ * there is none. */
+void cluster_time_set_rival(int64_t wall_ms);
+int64_t cluster_time_rival_ms(void);
+/* The later of cluster_time_ms() and that clock. A credential must be valid by it. */
+int64_t cluster_time_latest_ms(void);
+/* True if it is too early to tell a client that a credential with this expiry has ended. */
+bool cluster_time_is_in_doubt(int64_t expires_ms);
+
 #endif

@@ -87,6 +87,7 @@ static int create_node(struct daemon *daemon, char *error, size_t error_size)
         .heartbeat_interval_ns = config->raft.heartbeat_interval_ns,
         .read_patience_ns = config->raft.heartbeat_interval_ns / 10,
         .on_log_time = cluster_time_set,
+        .on_rival_time = cluster_time_set_rival,
         .max_clock_offset_ns = config->raft.max_clock_offset_ns,
         .requests_max = (uint32_t)config->limits.max_in_flight,
         .clock = clock_system(),

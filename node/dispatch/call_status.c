@@ -317,9 +317,7 @@ void dispatch_status_of_login(enum auth_result result, const char *reason,
     /* Clients discard a token that is called expired or invalid. */
     if (cluster_time_is_pending() &&
         auth_depends_on_clock(result, &(struct auth_login){.reason = reason})) {
-        dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
-                            "no other node has confirmed the clock of this one: try again");
-        return;
+        result = AUTH_TIME_IN_DOUBT;
     }
     const char *text = "the credential is not valid here";
     switch (result) {
@@ -328,6 +326,10 @@ void dispatch_status_of_login(enum auth_result result, const char *reason,
         return;
     case AUTH_NO_MEMORY:
         dispatch_status_of_error(ERR_NOMEM, status);
+        return;
+    case AUTH_TIME_IN_DOUBT:
+        dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
+                            "no other node has confirmed the clock of this one: try again");
         return;
     case AUTH_TOKEN_MISSING:
         text = "this node wants to know who calls: send a token";

@@ -96,6 +96,8 @@ void slow_end(const struct work *work);
 
 /* False: the call has its status, and has not been ended. Only a final denial is recorded. */
 bool work_is_permitted(struct work *work, bool is_final);
+/* For node_request.valid_until_ms. */
+int64_t dispatch_valid_until_ms(const struct dispatch_caller *caller);
 /* As work_identify_caller(), and keeps `admission_rules` until work_end_admission(). */
 bool work_begin_admission(struct work *work);
 void work_end_admission(struct work *work);

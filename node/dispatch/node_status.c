@@ -187,7 +187,7 @@ void dispatch_get_node_status(struct dispatch *dispatch, struct dispatch_node_st
         .leader_raft_addr = has_leader ? leader->raft_addr : "",
         .leader_grpc_addr = has_leader ? leader->grpc_addr : "",
         .has_quorum = node.raft.has_quorum,
-        .is_ready = node.is_ready,
+        .is_ready = node.is_ready && !(node.is_far_ahead && access_is_on(dispatch)),
         .is_caught_up = node.is_caught_up,
         .is_recovering =
             node.raft.config.is_founded && !node.raft.is_whole && !node.raft.is_learner,

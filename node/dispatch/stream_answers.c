@@ -82,8 +82,10 @@ static void read_done(struct node_request *request)
 bool stream_await_read(struct dispatch_stream *stream, struct dispatch_status *status)
 {
     struct node_request *read = &stream->read;
-    *read = (struct node_request){
-        .kind = NODE_REQUEST_READ, .deadline_ns = stream->deadline_ns, .done = read_done};
+    *read = (struct node_request){.kind = NODE_REQUEST_READ,
+                                  .deadline_ns = stream->deadline_ns,
+                                  .valid_until_ms = dispatch_valid_until_ms(&stream->caller.caller),
+                                  .done = read_done};
     stream->is_read_done = false;
     int rc = node_submit(stream->dispatch->node, read);
     if (rc != 0) {

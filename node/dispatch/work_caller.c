@@ -148,6 +148,13 @@ static bool charge_caller(struct work *work)
     return true;
 }
 
+int64_t dispatch_valid_until_ms(const struct dispatch_caller *caller)
+{
+    const struct principal *principal = caller->principal;
+    return principal == NULL || principal->expires_ms == PRINCIPAL_NEVER ? 0
+                                                                         : principal->expires_ms;
+}
+
 void work_submit(struct work *work)
 {
     bool may_forward = work->request.may_forward && work->call->method->is_mutation;
@@ -158,6 +165,9 @@ void work_submit(struct work *work)
         work->request.charge.owner = dispatch_owner_of(&work->call->caller);
     } else if (!charge_caller(work)) {
         return;
+    }
+    if (!work->call->method->is_open) {
+        work->request.valid_until_ms = dispatch_valid_until_ms(&work->call->caller);
     }
     work_end_admission(work);
     int rc = node_submit(work->dispatch->node, &work->request);

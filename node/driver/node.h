@@ -130,9 +130,12 @@ struct node_request {
     /* In. */
     enum node_request_kind kind;
     uint64_t deadline_ns; /* monotonic; UINT64_MAX: NODE_REQUEST_MAX_NS from now */
-    bool may_forward;     /* COMMAND: a follower sends it to the leader */
-    bool may_repeat;      /* COMMAND: it may be sent again if its response is lost (stranded.h) */
-    bool needs_learners;  /* COMMAND that is not forwarded: they too must understand its format */
+    /* COMMAND, READ: when the caller's credential expires; 0: never. If the other nodes' clocks
+     * show that it has, the outcome is NODE_NO_QUORUM. */
+    int64_t valid_until_ms;
+    bool may_forward;    /* COMMAND: a follower sends it to the leader */
+    bool may_repeat;     /* COMMAND: it may be sent again if its response is lost (stranded.h) */
+    bool needs_learners; /* COMMAND that is not forwarded: they too must understand its format */
     /* READ: a follower answers NODE_NOT_LEADER; a failure is NODE_NO_QUORUM at once */
     bool is_leader_only;
     uint8_t needed_format; /* READ: a command format that all members must understand; 0: none */
@@ -219,6 +222,8 @@ struct node_options {
     uint64_t max_clock_offset_ns; /* wall clocks within this of each other agree (clocks.h) */
     /* Optional. Gets the log time whenever credentials may go by it; 0: by this node's clock. */
     void (*on_log_time)(int64_t log_time_ms);
+    /* Optional. Gets a later clock that may be the right one (clocks.h); 0: there is none. */
+    void (*on_rival_time)(int64_t wall_ms);
     uint32_t requests_max; /* limit of open requests; more are OVERLOADED */
     uint64_t seed;         /* must differ between processes */
     const struct clock *clock;
@@ -404,6 +409,7 @@ struct node_status {
     uint64_t trash_ms;       /* as in its options */
     int64_t clock_offset_ms; /* this node's wall clock minus the cluster's */
     uint32_t wrong_clocks;   /* as in node_clocks */
+    bool is_far_ahead;       /* as in node_clocks */
     bool is_standing_still;  /* for NODE_STILL_TIMEOUTS: it is not ready and refuses reads */
     bool is_ready;           /* a leader is known; this node has caught up and is not draining */
     bool is_caught_up;

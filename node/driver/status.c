@@ -64,6 +64,7 @@ void node_publish_status(struct node *node)
         .trash_ms = node->options.trash_ms,
         .clock_offset_ms = node->clocks.offset_ms,
         .wrong_clocks = node->clocks.wrong_clocks,
+        .is_far_ahead = node->clocks.is_far_ahead,
         .is_standing_still = node->progress.is_still,
         .is_draining = node->drain.is_active,
         .is_store_damaged = node->leadership.is_store_damaged,
@@ -103,6 +104,7 @@ void node_publish_status(struct node *node)
                       status.raft.has_quorum && !node->drain.is_active;
     pthread_mutex_lock(&node->published.lock);
     bool is_changed = node->is_changed || status.is_ready != node->published.status.is_ready ||
+                      status.is_far_ahead != node->published.status.is_far_ahead ||
                       status.raft.has_quorum != node->published.status.raft.has_quorum ||
                       status.raft.role != node->published.status.raft.role;
     node->published.status = status;

@@ -21,7 +21,12 @@ static uint64_t now_ns(const struct socket *socket)
 
 static void end_with_token(struct socket *socket)
 {
-    socket_disconnect(socket, "link_disabled", WS_CLOSE_LOGGED_OUT, "the token has ended");
+    if (cluster_time_is_in_doubt(dispatch_identify(socket->session.caller.principal).expires_ms)) {
+        socket_disconnect(socket, "refresh_requested", WS_CLOSE_GOING_AWAY,
+                          "the token cannot be checked now");
+    } else {
+        socket_disconnect(socket, "link_disabled", WS_CLOSE_LOGGED_OUT, "the token has ended");
+    }
 }
 
 static void check_token(struct socket *socket)

@@ -367,8 +367,8 @@ static enum auth_result check_subject(struct dispatch *dispatch, const struct au
     return result_of(rc);
 }
 
-enum auth_result account_status_recheck(struct dispatch *dispatch, struct auth_rules *rules,
-                                        struct principal *principal, struct principal **out)
+static enum auth_result recheck(struct dispatch *dispatch, struct auth_rules *rules,
+                                struct principal *principal, struct principal **out)
 {
     bool is_enabled = auth_accounts_of(rules)->is_enabled;
     if (principal->standing.has_account && !is_enabled) {
@@ -398,6 +398,21 @@ enum auth_result account_status_recheck(struct dispatch *dispatch, struct auth_r
         *out = fresh;
     } else {
         principal_drop(fresh);
+    }
+    return result;
+}
+
+enum auth_result account_status_recheck(struct dispatch *dispatch, struct auth_rules *rules,
+                                        struct principal *principal, struct principal **out)
+{
+    struct principal *checked = NULL;
+    enum auth_result result = recheck(dispatch, rules, principal, &checked);
+    if (result == AUTH_OK && principal_is_expired(checked, cluster_time_rival_ms())) {
+        principal_drop(checked);
+        return AUTH_TIME_IN_DOUBT;
+    }
+    if (result == AUTH_OK) {
+        *out = checked;
     }
     return result;
 }

@@ -82,7 +82,7 @@ static void queue_checks(struct reader *reader)
         list_splice_back(&reader->unchecked, &reader->subscriptions);
     }
     auth_release(rules);
-    uint64_t now_ms = (uint64_t)cluster_time_ms();
+    uint64_t now_ms = (uint64_t)cluster_time_latest_ms();
     struct ordered_node *first;
     while ((first = ordered_first(&reader->expiries)) != NULL &&
            load_u64_be(first->key.data) <= now_ms) {

@@ -4,6 +4,7 @@
 #include "driver/node_internal.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 /* Reported clocks are clamped to this, so that their differences cannot overflow. */
 #define WALL_MS_MAX (INT64_C(1) << 60)
@@ -192,6 +193,20 @@ int64_t node_estimate_log_time(const struct node *node)
     return clock_wall_ms(node->options.clock) + node->clocks.correction_ms;
 }
 
+bool node_is_credential_expired(const struct node *node, const struct node_request *request)
+{
+    const int64_t now_ms = MAX(node->clocks.published_ms, node->clocks.rival_ms);
+    return request->valid_until_ms != 0 &&
+           request->valid_until_ms < now_ms - CLUSTER_TIME_TOLERANCE_MS;
+}
+
+bool node_awaits_leader_clock(const struct node *node, const struct node_request *request)
+{
+    const raft_member leader = node->leadership.leader;
+    return request->valid_until_ms != 0 && !node->clocks.has_agreed &&
+           node->formats.members[leader] >= NODE_CLOCK_FORMAT && !is_heard(node, leader);
+}
+
 void node_take_clock_report(struct node *node, raft_member from, const struct peer_clock *report)
 {
     if (!node->clocks.has_agreed && !node->clocks.reports[from].is_heard) {
@@ -296,19 +311,37 @@ static bool has_stale_report(const struct node *node)
     return false;
 }
 
-static void publish_time(const struct node *node, bool is_agreed, int64_t elapsed_ms)
+static void publish_time(struct node *node, bool is_agreed, int64_t elapsed_ms)
 {
-    if (node->options.on_log_time == NULL) {
+    struct node_clocks *clocks = &node->clocks;
+    const bool has_peers = __builtin_popcount(voters_of(node)) > 1;
+    /* Without agreement, an earlier time is not taken: it could revive credentials. */
+    const bool is_guess = !clocks->has_agreed && clocks->log_time_ms != 0;
+    const bool is_not_earlier = is_guess && clocks->correction_ms >= -CLUSTER_TIME_TOLERANCE_MS;
+    clocks->is_far_ahead = has_peers && is_guess && clocks->correction_ms < -NODE_CLOCK_JUMP_MS;
+    if (has_peers && (!(is_agreed || is_not_earlier) || has_stale_report(node))) {
         return;
     }
-    /* Without agreement, an earlier time is not taken: it could revive credentials. */
-    const bool is_not_earlier = !node->clocks.has_agreed && node->clocks.log_time_ms != 0 &&
-                                node->clocks.correction_ms >= -CLUSTER_TIME_TOLERANCE_MS;
-    if (__builtin_popcount(voters_of(node)) <= 1) {
-        node->options.on_log_time(0);
-    } else if ((is_agreed || is_not_earlier) && !has_stale_report(node)) {
-        const bool is_own = !is_agreed && node->clocks.correction_ms <= 0;
-        node->options.on_log_time(is_own ? 0 : node->clocks.log_time_ms + elapsed_ms);
+    const bool is_own = !has_peers || (!is_agreed && clocks->correction_ms <= 0);
+    clocks->published_ms = is_own ? 0 : clocks->log_time_ms + elapsed_ms;
+    if (node->options.on_log_time != NULL) {
+        node->options.on_log_time(clocks->published_ms);
+    }
+}
+
+/* From three clocks on, the median outvotes a wrong one. */
+static void publish_rival(struct node *node, int64_t own_ms, int64_t elapsed_ms)
+{
+    struct readings readings = {0};
+    if (!node->clocks.has_agreed && __builtin_popcount(voters_of(node)) > 1) {
+        read_voters(node, own_ms, &readings);
+    }
+    const bool is_open = readings.count == 1 || readings.count == 2;
+    const int64_t latest_ms = is_open ? readings.sorted_ms[readings.count - 1] : own_ms;
+    node->clocks.rival_ms =
+        latest_ms - own_ms > CLUSTER_TIME_TOLERANCE_MS ? latest_ms + elapsed_ms : 0;
+    if (node->options.on_rival_time != NULL) {
+        node->options.on_rival_time(node->clocks.rival_ms);
     }
 }
 
@@ -351,6 +384,7 @@ void node_clocks_turn(struct node *node)
         is_agreed = update_with_peers(node, own_ms);
     }
     publish_time(node, is_agreed, elapsed_ms);
+    publish_rival(node, own_ms, elapsed_ms);
     /* Not only the members of this node's log, which may lag behind the leader's. */
     for (raft_member member = 0; member < CLUSTER_MEMBERS_MAX; member++) {
         if (is_connected(node, member) && node->formats.members[member] >= NODE_CLOCK_FORMAT) {

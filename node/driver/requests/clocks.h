@@ -10,6 +10,9 @@
  *   the newest command in the log than the later clock is ahead of it;
  * - unknown while this node hears no majority.
  *
+ * That choice is a guess after a restart, so credentials must then be valid by the later clock too,
+ * the rival.
+ *
  * A single voter has only its boot clock to compare with. After a forward jump of more than
  * NODE_CLOCK_JUMP_MS it goes by elapsed boot time, until the wall clock returns or it restarts. */
 #ifndef RAFTOGRAM_DRIVER_CLOCKS_H
@@ -49,6 +52,9 @@ struct node_clocks {
     int64_t correction_ms; /* log time minus this node's clock */
     int64_t offset_ms;     /* this node's clock minus the median of all that it hears */
     uint32_t wrong_clocks; /* the members that it warns of, a bit each */
+    int64_t published_ms;  /* the time that credentials go by; 0: this node's clock */
+    int64_t rival_ms;      /* 0: none */
+    bool is_far_ahead;     /* of log time, by over NODE_CLOCK_JUMP_MS, and it goes by its clock */
 };
 
 void node_clocks_init(struct node *node);
@@ -58,6 +64,10 @@ void node_note_stamp(struct node *node, struct bytes command);
 bool node_log_time(const struct node *node, int64_t *out);
 /* Returns this node's clock with the last known correction. Cheap, and available on every node. */
 int64_t node_estimate_log_time(const struct node *node);
+/* True if the request's credential has expired by a time that its admission may not have known. */
+bool node_is_credential_expired(const struct node *node, const struct node_request *request);
+/* True if the command must not be forwarded yet: the leader's clock may show that. */
+bool node_awaits_leader_clock(const struct node *node, const struct node_request *request);
 void node_take_clock_report(struct node *node, raft_member from, const struct peer_clock *report);
 /* Schedules reports because a stream to or from the member began; may drop its last one. */
 void node_renew_clock_reports(struct node *node, raft_member member, bool is_report_stale);

@@ -69,6 +69,10 @@ void node_finish_request(struct node *node, struct node_request *request, enum n
     if (may_have_passed_guard(request, outcome) || is_refusal_unconfirmed(node, request, outcome)) {
         outcome = NODE_COMMIT_UNKNOWN;
     }
+    if (request->kind == NODE_REQUEST_READ && outcome == NODE_OK &&
+        node_is_credential_expired(node, request)) {
+        outcome = NODE_NO_QUORUM;
+    }
     outcome = is_due_to_disk(node, outcome) ? NODE_DISK_FULL : outcome;
     /* An outcome that says "nothing was proposed" is true only for the last attempt. */
     bool is_unknown = request->is_unsure && outcome != NODE_OK && outcome != NODE_DEADLINE;

@@ -63,6 +63,13 @@ void node_forward_waiting(struct node *node)
         if (node_stop_in_chain(node, request) || node_hold_behind_stranded(node, request)) {
             continue;
         }
+        if (request->may_forward && node_awaits_leader_clock(node, request)) {
+            return;
+        }
+        if (request->may_forward && node_is_credential_expired(node, request)) {
+            node_finish_request(node, request, NODE_NO_QUORUM);
+            continue;
+        }
         if (request->event.size > 0 && !node_remove_event(node, request)) {
             node_finish_request(node, request, NODE_OVERLOADED);
             continue;

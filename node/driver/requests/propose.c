@@ -110,6 +110,10 @@ static uint32_t fill_batch(struct node *node, raft_index first, int64_t wall_ms,
         if (node_hold_behind_stranded(node, request)) {
             continue;
         }
+        if (node_is_credential_expired(node, request)) {
+            node_finish_request(node, request, NODE_NO_QUORUM);
+            continue;
+        }
         if (!node_drop_early_here(node, request) ||
             (request->event.size > 0 && !node_add_event(node, request))) {
             node_finish_request(node, request, NODE_OVERLOADED);
@@ -333,9 +337,9 @@ uint64_t node_push_ns(const struct node *node)
         return UINT64_MAX;
     }
     uint64_t held_ns = held_until_ns(node);
+    const struct node_request *first =
+        LIST_ENTRY(node->requests.waiting.next, struct node_request, link);
     if (raft_can_propose(node->raft) == RAFT_PROPOSE_NOW) {
-        const struct node_request *first =
-            LIST_ENTRY(node->requests.waiting.next, struct node_request, link);
         if (awaits_flush(node)) {
             return node->now_ns + NODE_RETRY_NS;
         }
@@ -353,6 +357,9 @@ uint64_t node_push_ns(const struct node *node)
     if (node->leadership.leader == RAFT_NO_MEMBER || node->leadership.leader == node->self ||
         !node->forwarding.streams[node->leadership.leader].is_up) {
         return UINT64_MAX; /* no leader to forward to, or one that could not answer */
+    }
+    if (node_awaits_leader_clock(node, first)) {
+        return UINT64_MAX;
     }
     return held_ns > node->core.forward_retry_ns ? held_ns : node->core.forward_retry_ns;
 }

@@ -238,11 +238,11 @@ static int check_code(struct account_work *task, bool *is_reset)
         (invite.kind != ACCOUNT_INVITE || !bytes_equal(invite.hash, task->change.proof))) {
         rc = ERR_NOT_FOUND;
     }
-    const bool is_time_pending = cluster_time_is_pending();
-    if (rc == 0 && (int64_t)invite.expires_ms <= cluster_time_ms()) {
-        rc = is_time_pending ? ERR_TIMEOUT : ERR_NOT_FOUND;
+    if (rc == 0 && (int64_t)invite.expires_ms <= cluster_time_latest_ms()) {
+        rc = cluster_time_is_in_doubt((int64_t)invite.expires_ms) ? ERR_TIMEOUT : ERR_NOT_FOUND;
     }
     if (rc == 0) {
+        task->work->request.valid_until_ms = (int64_t)invite.expires_ms;
         *is_reset = invite.user_id.size > 0;
         if (*is_reset) {
             memcpy(task->reset_id, invite.user_id.data, invite.user_id.size);

@@ -21,11 +21,7 @@ static void read_or_ask(struct work *work, const char *channel_id, void (*read)(
         return;
     }
     work->request.kind = NODE_REQUEST_READ;
-    int rc = node_submit(work->dispatch->node, &work->request);
-    if (rc != 0) {
-        work->request.outcome = rc == ERR_CLOSED ? NODE_DRAINING : NODE_OVERLOADED;
-        work_finish_with_outcome(work);
-    }
+    work_submit(work);
 }
 
 /* For `applied`: once before the leader is asked, and once if it could not be. */

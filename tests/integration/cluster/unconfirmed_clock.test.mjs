@@ -3,9 +3,10 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Team, bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
-import { DAY_MS, YEAR_MS, setClock } from '../lib/clock.mjs';
+import { DAY_MS, HOUR_MS, YEAR_MS, setClock } from '../lib/clock.mjs';
 import { until } from '../lib/cluster.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
+import { SlackSocket } from '../lib/slack_socket.mjs';
 import { inSeconds } from '../lib/tokens.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 
@@ -13,7 +14,7 @@ const RETRY = 'UNAVAILABLE NO_QUORUM';
 let team, cluster, wrong, second, third;
 
 before(async () => {
-  team = await (await Team.create()).start();
+  team = await (await Team.create({ extra: 'slack: {enabled: true}' })).start();
   ({ cluster } = team);
   [wrong, second, third] = cluster.nodes;
 });
@@ -21,6 +22,8 @@ after(() => team.destroy());
 
 const ask = (headers) => outcomeOf(team.connect(wrong, headers, 'Status'));
 const dated = (iat, exp) => bearer(team.issuer.token('operator', ['admin'], { iat: inSeconds(iat), exp: inSeconds(exp) }));
+
+const readiness = async (node) => (await fetch(`http://${node.http}/readyz`)).text();
 
 async function startAlone(errorMs) {
   await Promise.all(cluster.nodes.map(({ index }) => cluster.kill(index)));
@@ -44,11 +47,14 @@ test('far behind, it accepts no token that its log shows to be expired, and reje
 
 test('far ahead, it ends no token, invite or WebSocket while the third node is down', async () => {
   const code = await team.invite({ roles: ['member'] });
+  await team.call(team.root, 'CreateBot', { userId: 'bot', roles: ['member'] });
+  const bot = await team.call(team.root, 'CreateToken', { userId: 'bot', name: 'test', ttlMs: YEAR_MS + DAY_MS / 2 });
   await startAlone(YEAR_MS);
   assert.equal(await ask(team.operator), RETRY);
   cluster.startNode(second.index);
   await wrong.process.event('clock_offset');
-  await until('a quorum', async () => (await fetch(`http://${wrong.http}/readyz`)).ok);
+  await until('all checks but the clock', async () => (await readiness(wrong)).match(/^\[-\]\w+/gm).join() === '[-]clock');
+  await cluster.ready(second);
   assert.equal(await ask(team.operator), RETRY);
   const register = () => outcomeOf(team.connect(wrong, {}, 'Register', { code, userId: 'ann', password: PASSWORD }));
   assert.equal(await register(), RETRY);
@@ -56,11 +62,34 @@ test('far ahead, it ends no token, invite or WebSocket while the third node is d
   const lasting = dated(YEAR_MS / 1000, YEAR_MS / 1000 + 600);
   const ws = await WsClient.open(wrong.http);
   await callOn(ws, 'Authenticate', { token: lasting.authorization.replace('Bearer ', '') });
+  const socket = await SlackSocket.open(wrong, bot.token);
   setClock(wrong, YEAR_MS + DAY_MS);
   ws.socket.send(JSON.stringify({ jsonrpc: '2.0', id: 'late', method: 'WhoAmI', params: {} }));
   assert.equal((await ws.closed).code, 1013);
+  assert.deepEqual([await socket.closed, socket.disconnect.reason], [1001, 'refresh_requested']);
 
   cluster.startNode(third.index);
   await until('the token to be accepted', async () => await ask(team.operator) === 'OK');
   assert.equal(await register(), 'OK');
+  await cluster.ready(wrong);
+});
+
+test('resumed at the time of its last stop, it accepts nothing that has expired by the other clock', async () => {
+  const code = await team.invite({ roles: ['member'], ttlMs: HOUR_MS });
+  await startAlone(0);
+  const write = () => outcomeOf(team.grpc(wrong, team.operator, 'CreateChannel', { channelId: 'late' }));
+  const waiting = [write(), outcomeOf(team.grpc(wrong, team.operator, 'ListChannels'))];
+  const register = () => outcomeOf(team.connect(wrong, {}, 'Register', { code, userId: 'bob', password: PASSWORD }));
+  waiting.push(register());
+  for (const node of [second, third]) setClock(node, DAY_MS);
+  cluster.startNode(second.index);
+  assert.deepEqual(await Promise.all(waiting), [RETRY, RETRY, RETRY]);
+  await until('its readiness', async () => await readiness(wrong) === 'ok\n');
+  assert.deepEqual([await ask(team.operator), await write(), await register()], [RETRY, RETRY, RETRY]);
+  assert.equal(await ask(dated(-7200, -3600)), 'UNAUTHENTICATED TOKEN_EXPIRED');
+  const { channels } = await team.grpc(wrong, team.root, 'ListChannels');
+  assert.deepEqual(channels.map(({ channelId }) => channelId), ['a']);
+
+  cluster.startNode(third.index);
+  await until('the final refusal', async () => await ask(team.operator) === 'UNAUTHENTICATED TOKEN_EXPIRED');
 });

@@ -3,7 +3,8 @@
 
 #include "base/log.h"
 
-#define YEAR_MS (INT64_C(365) * 86400000)
+#define DAY_MS INT64_C(86400000)
+#define YEAR_MS (365 * DAY_MS)
 #define CLOSE_MS 100 /* the test's own delays */
 
 struct scene {
@@ -263,6 +264,101 @@ static void test_a_clock_that_was_stopped_with_its_node_yields_to_new_commands(v
     assert_int_equal(published_ms / YEAR_MS, 51);
 }
 
+/* Restarts the follower, which reaches nobody and whose clock is a day behind the others. */
+static void resume_behind(struct scene *scene)
+{
+    assert_dated(scene, 0);
+    net_isolate(scene->net, scene->follower);
+    set_clock(scene, scene->leader, DAY_MS);
+    set_clock(scene, scene->third, DAY_MS);
+    net_run(scene->net, 2 * NS_PER_S);
+    net_stop_node(scene->net, scene->follower);
+    net_start_node(scene->net, scene->follower);
+}
+
+/* Of calls that wait for a leader, only those whose credential lasts two days succeed. */
+static void assert_waiting_calls_are_checked(struct scene *scene, bool is_restart_of_both)
+{
+    struct net_call calls[4];
+    for (size_t i = 0; i < 4; i++) {
+        net_call(scene->net, scene->follower, &calls[i], "value");
+        calls[i].request.kind = i < 2 ? NODE_REQUEST_COMMAND : NODE_REQUEST_READ;
+        calls[i].request.valid_until_ms = 50 * YEAR_MS + (i % 2 == 0 ? DAY_MS / 2 : 2 * DAY_MS);
+    }
+    net_run(scene->net, 100 * NS_PER_MS);
+    net_isolate(scene->net, scene->third);
+    if (is_restart_of_both) {
+        net_isolate(scene->net, scene->leader);
+        net_stop_node(scene->net, scene->leader);
+        net_start_node(scene->net, scene->leader);
+    }
+    net_connect(scene->net, scene->leader, scene->follower);
+    net_connect(scene->net, scene->follower, scene->leader);
+    net_run(scene->net, 4 * NS_PER_S);
+    for (size_t i = 0; i < 4; i++) {
+        assert_int_equal(calls[i].request.outcome, i % 2 == 0 ? NODE_NO_QUORUM : NODE_OK);
+        net_finish_call(&calls[i]);
+    }
+}
+
+static void test_a_waiting_call_is_checked_by_the_leaders_clock(void **state)
+{
+    resume_behind(*state);
+    assert_waiting_calls_are_checked(*state, false);
+}
+
+static void test_a_call_is_not_forwarded_before_the_leaders_clock_is_heard(void **state)
+{
+    struct scene *scene = *state;
+    resume_behind(scene);
+    scene->net->nodes[scene->leader].withholds_clock = true;
+    net_connect(scene->net, scene->leader, scene->follower);
+    net_connect(scene->net, scene->follower, scene->leader);
+    struct net_call call;
+    net_call(scene->net, scene->follower, &call, "value");
+    call.request.valid_until_ms = 50 * YEAR_MS + 2 * DAY_MS;
+    net_run(scene->net, NS_PER_S);
+    assert_int_equal(net_status(scene->net, scene->follower).raft.leader, scene->leader);
+    assert_false(call.is_done);
+    scene->net->nodes[scene->leader].withholds_clock = false;
+    net_run(scene->net, NS_PER_S);
+    assert_int_equal(call.request.outcome, NODE_OK);
+    net_finish_call(&call);
+}
+
+static void test_of_two_clocks_after_a_restart_credentials_go_by_the_later(void **state)
+{
+    struct scene *scene = *state;
+    resume_behind(scene);
+    scene->net->nodes[scene->follower].node->options.on_rival_time = take_time;
+    assert_waiting_calls_are_checked(scene, true);
+    assert_int_equal((published_ms - 50 * YEAR_MS) / DAY_MS, 1);
+    assert_true(net_status(scene->net, scene->leader).is_far_ahead);
+    assert_false(net_status(scene->net, scene->follower).is_far_ahead);
+    net_rejoin(scene->net, scene->third);
+    net_run(scene->net, 2 * NS_PER_S);
+    assert_int_equal(published_ms, 0);
+    assert_false(net_status(scene->net, scene->leader).is_far_ahead);
+}
+
+static void test_a_leader_with_the_slow_clock_proposes_nothing_that_has_expired(void **state)
+{
+    struct scene *scene = *state;
+    net_isolate(scene->net, scene->follower);
+    net_isolate(scene->net, scene->third);
+    net_isolate(scene->net, scene->leader);
+    struct net_call call;
+    net_call(scene->net, scene->leader, &call, "makes its log the longer one");
+    net_run(scene->net, 11 * NS_PER_S);
+    net_finish_call(&call);
+    *scene = (struct scene){scene->net, scene->follower, scene->leader, scene->third};
+    net_stop_node(scene->net, scene->follower);
+    net_start_node(scene->net, scene->follower);
+    set_clock(scene, scene->leader, DAY_MS);
+    assert_waiting_calls_are_checked(scene, true);
+    assert_int_equal(net_status(scene->net, scene->follower).raft.role, RAFT_LEADER);
+}
+
 int main(void)
 {
     log_set_level(LOG_LEVEL_ERROR);
@@ -271,6 +367,10 @@ int main(void)
         TEST(test_only_a_time_that_a_majority_agrees_on_is_published),
         TEST(test_without_agreement_a_restarted_node_takes_only_a_later_time),
         TEST(test_a_clock_that_was_stopped_with_its_node_yields_to_new_commands),
+        TEST(test_a_waiting_call_is_checked_by_the_leaders_clock),
+        TEST(test_a_call_is_not_forwarded_before_the_leaders_clock_is_heard),
+        TEST(test_of_two_clocks_after_a_restart_credentials_go_by_the_later),
+        TEST(test_a_leader_with_the_slow_clock_proposes_nothing_that_has_expired),
         TEST(test_a_leader_within_the_limit_uses_its_own_clock),
         TEST(test_a_leader_that_jumps_uses_the_median_at_once),
         TEST(test_a_majority_may_move_the_time),

@@ -54,6 +54,7 @@ struct net_node {
     uint64_t snapshot_interval_ns; /* 0: the log is never cut */
     struct clock clock;
     int64_t wall_offset_ms;
+    bool withholds_clock;
     bool is_fresh;
     unsigned command_format;
     struct net_link links[NET_MEMBERS];
@@ -143,7 +144,7 @@ static int net_send(struct transport *transport, raft_member to, const struct pe
     }
     if (message->kind == PEER_MESSAGE_CLOCK) {
         assert_true(from->net->nodes[to].command_format >= 4);
-        if (from->command_format < 4) {
+        if (from->command_format < 4 || from->withholds_clock) {
             return 0; /* an older version sends none */
         }
     }
