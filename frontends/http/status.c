@@ -1,7 +1,6 @@
 /* The state of the node over HTTP: /health, /livez, /readyz, /status. */
 #include "base/check.h"
 #include "base/version.h"
-#include "dispatch/warnings.h"
 #include "http_internal.h"
 #include "json/json.h"
 
@@ -147,8 +146,8 @@ void serve_readyz(struct http_frontend *frontend, const struct request *request,
          node.is_stale ? unknown : "a majority of the nodes is out of reach"},
         {"caught_up", node.is_caught_up, why_behind(&node, why, sizeof(why))},
         {"turning", !node.is_stale, "the node's thread hangs: its disk may not answer"},
-        {"clock", !dispatch_is_far_ahead(frontend->dispatch),
-         "it is over an hour ahead of another node's, so logins seem to have expired"},
+        {"clock", !node.is_far_ahead,
+         "it is over an hour ahead of another node's, and no third one says which is right"},
         {"not_draining", !node.is_draining && frontend->phase == HTTP_SERVING,
          "the node is shutting down"},
     };

@@ -176,10 +176,14 @@ void dispatch_status_of_outcome(struct dispatch *dispatch, const struct node_req
         status->leader_id = leader->node_id;
         break;
     }
-    case NODE_NO_QUORUM:
-        dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
-                            "no leader is known that a quorum confirms: try again");
+    case NODE_NO_QUORUM: {
+        const bool has_expired =
+            request->valid_until_ms != 0 && request->valid_until_ms <= cluster_time_latest_ms();
+        dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM", "%s: try again",
+                            has_expired ? "the credential may have expired while the call waited"
+                                        : "no leader is known that a quorum confirms");
         break;
+    }
     case NODE_STANDS_STILL:
         dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
                             "this node does not get what is committed: use another");

@@ -546,7 +546,7 @@ struct dispatch_node_status {
     const char *leader_raft_addr;
     const char *leader_grpc_addr;
     bool has_quorum;
-    bool is_ready; /* a leader is known, this node has caught up and is not draining */
+    bool is_ready; /* it knows a leader, has caught up, and is neither draining nor far ahead */
     bool is_caught_up;
     /* Reasons why the node is not ready. */
     bool is_learner;        /* it does not vote, or not yet; it may be ready */
@@ -556,6 +556,7 @@ struct dispatch_node_status {
     bool is_diverged;       /* it applied something other than the majority */
     bool is_damaged;        /* its store is damaged */
     bool is_standing_still; /* it applies nothing although more is committed */
+    bool is_far_ahead;      /* by its unconfirmed clock, many credentials have expired */
     /* Reasons why it applies nothing; if neither is set, it lacks the entries. */
     bool is_log_without_room;
     bool is_store_without_room;

@@ -180,6 +180,7 @@ void dispatch_get_node_status(struct dispatch *dispatch, struct dispatch_node_st
     const struct cluster_member *self = node.who[dispatch->options.self];
     bool has_leader = node.raft.leader != RAFT_NO_MEMBER && node.who[node.raft.leader] != NULL;
     const struct cluster_member *leader = has_leader ? node.who[node.raft.leader] : NULL;
+    const bool is_far_ahead = node.is_far_ahead && dispatch->options.auth != NULL;
     *out = (struct dispatch_node_status){
         .node_id = self->node_id,
         .has_leader = has_leader,
@@ -187,7 +188,8 @@ void dispatch_get_node_status(struct dispatch *dispatch, struct dispatch_node_st
         .leader_raft_addr = has_leader ? leader->raft_addr : "",
         .leader_grpc_addr = has_leader ? leader->grpc_addr : "",
         .has_quorum = node.raft.has_quorum,
-        .is_ready = node.is_ready && !(node.is_far_ahead && access_is_on(dispatch)),
+        .is_ready = node.is_ready && !is_far_ahead,
+        .is_far_ahead = is_far_ahead,
         .is_caught_up = node.is_caught_up,
         .is_recovering =
             node.raft.config.is_founded && !node.raft.is_whole && !node.raft.is_learner,

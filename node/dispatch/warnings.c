@@ -38,13 +38,6 @@ static void describe_clocks(const struct node_status *node, raft_member self, st
     buf_append_text(lines, count > 0 ? ": check the time synchronization\n" : "");
 }
 
-bool dispatch_is_far_ahead(struct dispatch *dispatch)
-{
-    struct node_status node;
-    node_get_status(dispatch->node, &node);
-    return node.is_far_ahead && access_is_on(dispatch);
-}
-
 int dispatch_list_warnings(struct dispatch *dispatch, struct dispatch_warnings *out)
 {
     *out = (struct dispatch_warnings){0};

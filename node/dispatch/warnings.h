@@ -17,7 +17,5 @@ struct dispatch_warnings {
 
 /* Those of the driver, and of each metric_source.warn. Errors: ERR_NOMEM. */
 int dispatch_list_warnings(struct dispatch *dispatch, struct dispatch_warnings *out);
-/* True if the node is not ready, because its unconfirmed clock makes it refuse many logins. */
-bool dispatch_is_far_ahead(struct dispatch *dispatch);
 
 #endif

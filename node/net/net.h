@@ -131,9 +131,9 @@ bool net_flush(struct net_connection *connection);
 size_t net_unsent(const struct net_connection *connection);
 /* True if the client has received all output, also what the kernel has taken. A system call. */
 bool net_is_drained(const struct net_connection *connection);
-/* True if output was waiting in the kernel at the last call, and the client has received some
- * since. Call it before a ping, and when the response is late: the ping may be behind megabytes.
- * A system call. */
+/* True if output was waiting in the kernel at the last call, and the client has received 16 KiB
+ * or the rest of it since. Call it before a ping, and when the response is late: the ping may be
+ * behind megabytes. A system call. */
 bool net_check_backlog(struct net_connection *connection);
 /* Asks for `writable`. */
 void net_wake(struct net_connection *connection);

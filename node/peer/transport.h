@@ -36,6 +36,7 @@ struct peer_clock {
     int64_t wall_ms;
     uint64_t sent_ns;
     uint64_t echo_ns;
+    int64_t agreed_ms;
 };
 
 struct peer_message {

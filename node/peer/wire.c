@@ -284,6 +284,7 @@ static void draft_message(struct draft *draft, const struct peer_message *messag
         add_number(draft, 1, (uint64_t)message->clock.wall_ms);
         add_number(draft, 2, message->clock.sent_ns);
         add_number(draft, 3, message->clock.echo_ns);
+        add_number(draft, 4, (uint64_t)message->clock.agreed_ms);
         break;
     }
     CHECK(draft->kind != 0);
@@ -802,7 +803,8 @@ static int read_other(const struct protobuf_field *kind, struct peer_message *ou
         return 0;
     case BYTES(11):
         out->kind = PEER_MESSAGE_CLOCK;
-        out->clock = (struct peer_clock){(int64_t)numbers[1], numbers[2], numbers[3]};
+        out->clock =
+            (struct peer_clock){(int64_t)numbers[1], numbers[2], numbers[3], (int64_t)numbers[4]};
         return 0;
     default:
         out->kind = PEER_MESSAGE_APPLY_HASH;

@@ -17,7 +17,7 @@ static void on_signed(struct slack_tickets *tickets)
         slack_fail_status(call);
         return;
     }
-    const uint64_t now_ms = (uint64_t)cluster_time_ms();
+    const uint64_t now_ms = (uint64_t)cluster_time_latest_ms();
     const struct ticket ticket = {.purpose = TICKET_SOCKET,
                                   .expires_ms = now_ms + TICKET_SOCKET_MS};
     struct buf url = {0};

@@ -76,7 +76,7 @@ static void get_upload_url(struct slack_call *call)
         return;
     }
     files->ticket.purpose = TICKET_UPLOAD;
-    files->ticket.expires_ms = (uint64_t)cluster_time_ms() + TICKET_UPLOAD_MS;
+    files->ticket.expires_ms = (uint64_t)cluster_time_latest_ms() + TICKET_UPLOAD_MS;
     random_bytes(upload->file_id, sizeof(upload->file_id));
     upload->size = head.size;
     (void)snprintf(upload->name, sizeof(upload->name), "%s", name);

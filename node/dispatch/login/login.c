@@ -122,8 +122,8 @@ static enum auth_result verify_bearer(struct attempted *at, struct bytes token,
                                       uint8_t digest[AUTH_DIGEST_BYTES])
 {
     if (!at->has_accounts || !auth_is_account_token(token)) {
-        enum auth_result result = auth_verify_bearer(at->rules, token, at->now_ms,
-                                                     &at->request.principal, &at->request.told);
+        enum auth_result result =
+            login_verify_bearer(at->rules, token, &at->request.principal, &at->request.told);
         return result == AUTH_KEY_UNKNOWN ? wait_for(at, LOGIN_JWT, token) : result;
     }
     auth_digest(token, digest);

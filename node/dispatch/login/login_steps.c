@@ -306,6 +306,18 @@ static void look_at_password(struct waiting_login *waiting, struct auth_rules *r
 
 /* ---- tokens and certificates ---- */
 
+enum auth_result login_verify_bearer(struct auth_rules *rules, struct bytes token,
+                                     struct principal **out, struct auth_login *told)
+{
+    enum auth_result result = auth_verify_bearer(rules, token, cluster_time_ms(), out, told);
+    const int64_t rival_ms = cluster_time_rival_ms();
+    if (rival_ms == 0 || result != AUTH_TOKEN_INVALID || !auth_depends_on_clock(result, told)) {
+        return result;
+    }
+    result = auth_verify_bearer(rules, token, rival_ms, out, told);
+    return result == AUTH_TOKEN_EXPIRED ? AUTH_TIME_IN_DOUBT : result;
+}
+
 static enum auth_result find_token(struct waiting_login *waiting, struct auth_rules *rules,
                                    struct principal **out)
 {
@@ -327,11 +339,10 @@ static enum auth_result find_principal(struct waiting_login *waiting, struct aut
                                                    : AUTH_TOKEN_INVALID;
     }
     struct principal *verified = NULL;
-    int64_t now_ms = cluster_time_ms();
     enum auth_result result =
         waiting->principal == NULL
-            ? auth_verify_bearer(rules, secret_of(waiting), now_ms, &verified, &waiting->told)
-            : auth_recheck(rules, waiting->principal, now_ms, &verified);
+            ? login_verify_bearer(rules, secret_of(waiting), &verified, &waiting->told)
+            : auth_recheck(rules, waiting->principal, cluster_time_ms(), &verified);
     if (result != AUTH_OK) {
         return result;
     }

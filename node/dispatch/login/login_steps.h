@@ -31,5 +31,8 @@ void login_set_result(struct dispatch *dispatch, struct dispatch_login *login,
 /* False: the name is locked out at this address, and the login has its status. */
 bool login_may_try(struct dispatch *dispatch, struct dispatch_login *login, struct bytes name,
                    const char *address);
+/* As auth_verify_bearer(). A token that is too new for this node may be right by a later clock. */
+enum auth_result login_verify_bearer(struct auth_rules *rules, struct bytes token,
+                                     struct principal **out, struct auth_login *told);
 
 #endif

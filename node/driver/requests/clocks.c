@@ -157,8 +157,15 @@ void node_clocks_init(struct node *node)
     node->clocks.logged_ms = read_logged_time(node->wal);
     const struct clock *clock = node->options.clock;
     node->clocks.booted_ms = clock_wall_ms(clock) - ms_of(clock_boot_ns(clock));
+    const int64_t behind_ms = node->clocks.logged_ms - clock_wall_ms(clock);
+    if (behind_ms > CLUSTER_TIME_TOLERANCE_MS) {
+        log_warn("node",
+                 "the newest command in the log is dated after this node's clock; tokens go by "
+                 "that date until a majority is heard. Check the time synchronization",
+                 LOG_STR("event", "clock_behind_log"), LOG_I64("offset_ms", -behind_ms));
+    }
     /* Calls that are admitted now run as soon as there is a leader. */
-    if (node->options.on_log_time != NULL && node->clocks.logged_ms > clock_wall_ms(clock)) {
+    if (node->options.on_log_time != NULL && behind_ms > 0) {
         node->options.on_log_time(node->clocks.logged_ms);
     }
 }
@@ -220,6 +227,7 @@ void node_take_clock_report(struct node *node, raft_member from, const struct pe
         .is_heard = true,
         .has_transit = has_transit,
         .wall_ms = clamp(report->wall_ms, -WALL_MS_MAX, WALL_MS_MAX),
+        .agreed_ms = clamp(report->agreed_ms, -WALL_MS_MAX, WALL_MS_MAX),
         .transit_ms = clamp(ms_of(round_trip_ns), 0, NODE_CLOCK_TRANSIT_MAX_MS),
         .sent_ns = report->sent_ns,
         .received_ns = node->now_ns,
@@ -239,9 +247,11 @@ void node_renew_clock_reports(struct node *node, raft_member member, bool is_rep
 static void send_report(struct node *node, raft_member to, int64_t own_ms)
 {
     const struct node_clock_report *last = &node->clocks.reports[to];
+    const struct node_clocks *clocks = &node->clocks;
     const struct peer_message message = {
         .kind = PEER_MESSAGE_CLOCK,
         .clock = {.wall_ms = own_ms,
+                  .agreed_ms = clocks->has_agreed ? clocks->agreed_ms + ms_of(node->now_ns) : 0,
                   .sent_ns = node->now_ns,
                   .echo_ns =
                       last->is_heard ? last->sent_ns + (node->now_ns - last->received_ns) : 0},
@@ -329,15 +339,30 @@ static void publish_time(struct node *node, bool is_agreed, int64_t elapsed_ms)
     }
 }
 
-/* From three clocks on, the median outvotes a wrong one. */
+/* Returns the latest time of the voters that this node hears; `own_ms` once there are enough of
+ * them for a median that outvotes a wrong clock. */
+static int64_t find_latest(const struct node *node, int64_t own_ms)
+{
+    struct readings readings;
+    read_voters(node, own_ms, &readings);
+    int64_t latest_ms = own_ms;
+    if (readings.count >= MAX(3, readings.majority)) {
+        return latest_ms;
+    }
+    RAFT_FOR_EACH (member, voters_of(node)) {
+        const struct node_clock_report *report = &node->clocks.reports[member];
+        const int64_t reported_ms = report->agreed_ms != 0 ? report->agreed_ms : report->wall_ms;
+        if (is_heard(node, member)) {
+            latest_ms = MAX(latest_ms, reported_ms + ms_of(node->now_ns - report->received_ns));
+        }
+    }
+    return latest_ms;
+}
+
 static void publish_rival(struct node *node, int64_t own_ms, int64_t elapsed_ms)
 {
-    struct readings readings = {0};
-    if (!node->clocks.has_agreed && __builtin_popcount(voters_of(node)) > 1) {
-        read_voters(node, own_ms, &readings);
-    }
-    const bool is_open = readings.count == 1 || readings.count == 2;
-    const int64_t latest_ms = is_open ? readings.sorted_ms[readings.count - 1] : own_ms;
+    const bool is_open = !node->clocks.has_agreed && __builtin_popcount(voters_of(node)) > 1;
+    const int64_t latest_ms = is_open ? find_latest(node, own_ms) : own_ms;
     node->clocks.rival_ms =
         latest_ms - own_ms > CLUSTER_TIME_TOLERANCE_MS ? latest_ms + elapsed_ms : 0;
     if (node->options.on_rival_time != NULL) {

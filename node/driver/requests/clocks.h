@@ -11,7 +11,7 @@
  * - unknown while this node hears no majority.
  *
  * That choice is a guess after a restart, so credentials must then be valid by the later clock too,
- * the rival.
+ * the rival. A member that remembers an agreed time counts with that instead of its clock.
  *
  * A single voter has only its boot clock to compare with. After a forward jump of more than
  * NODE_CLOCK_JUMP_MS it goes by elapsed boot time, until the wall clock returns or it restarts. */
@@ -33,6 +33,7 @@ struct node_clock_report {
     bool is_heard;
     bool has_transit;
     int64_t wall_ms;
+    int64_t agreed_ms;    /* as in ClockReport */
     int64_t transit_ms;   /* the report was at most this long on its way */
     uint64_t sent_ns;     /* the member's monotonic clock */
     uint64_t received_ns; /* this node's */

@@ -174,7 +174,7 @@ static int foresee(struct address_work *task, const struct mail_change *change,
         rc = chat_find_token(dispatch->chat, pending.session.data, &memory[SESSION], &session);
     }
     if (rc == 0 &&
-        mail_is_confirmable(&pending, &account, change->hash, (uint64_t)cluster_time_ms())) {
+        mail_is_confirmable(&pending, &account, change->hash, (uint64_t)cluster_time_latest_ms())) {
         rc =
             chat_read_record(dispatch->chat, account_key_of_email(pending.email), &memory[HOLDERS]);
         *outcome = account_is_email_taken(buf_bytes(&memory[HOLDERS]), &account, pending.email)

@@ -162,8 +162,10 @@ static void refuse(struct steps *steps, enum auth_result result)
     const struct dispatch_caller caller = {.address = steps->address};
     struct dispatch_status *status = &steps->check->status;
     dispatch_status_of_login(result, "its ticket is not valid, or its token was revoked", status);
-    trail_note_refusal(steps->dispatch, &caller, NULL, "Authenticate", (struct bytes){0},
-                       status->reason);
+    if (status->code != DISPATCH_UNAVAILABLE) {
+        trail_note_refusal(steps->dispatch, &caller, NULL, "Authenticate", (struct bytes){0},
+                           status->reason);
+    }
     end(steps);
 }
 
@@ -181,6 +183,11 @@ static int check_origin(const struct steps *steps)
 static enum auth_result verify(struct steps *steps)
 {
     struct ticket_check *check = steps->check;
+    /* The node may have heard other clocks while it caught up. */
+    if (check->ticket.expires_ms <= (uint64_t)cluster_time_latest_ms()) {
+        return cluster_time_is_in_doubt((int64_t)check->ticket.expires_ms) ? AUTH_TIME_IN_DOUBT
+                                                                           : AUTH_TOKEN_EXPIRED;
+    }
     struct buf memory = {0};
     struct account_token token;
     int rc = chat_find_token(steps->dispatch->chat, steps->digest, &memory, &token);

@@ -6,6 +6,7 @@ import { Team, bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
 import { DAY_MS, HOUR_MS, YEAR_MS, setClock } from '../lib/clock.mjs';
 import { until } from '../lib/cluster.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
+import { callSlack } from '../lib/slack.mjs';
 import { SlackSocket } from '../lib/slack_socket.mjs';
 import { inSeconds } from '../lib/tokens.mjs';
 import { WsClient } from '../lib/websocket.mjs';
@@ -34,6 +35,7 @@ async function startAlone(errorMs) {
 
 test('far behind, it accepts no token that its log shows to be expired, and rejects no new one', async () => {
   await startAlone(-YEAR_MS);
+  await wrong.process.event('clock_behind_log');
   const expired = dated(-YEAR_MS / 1000 - 600, -YEAR_MS / 1000 + 600);
   assert.equal(await ask(expired), RETRY);
   assert.equal(await ask(dated(3000, 4000)), RETRY);
@@ -76,6 +78,9 @@ test('far ahead, it ends no token, invite or WebSocket while the third node is d
 
 test('resumed at the time of its last stop, it accepts nothing that has expired by the other clock', async () => {
   const code = await team.invite({ roles: ['member'], ttlMs: HOUR_MS });
+  const lastingBot = await team.call(team.root, 'CreateToken', { userId: 'bot', name: 'lasting' });
+  const ticket = await callSlack(wrong, lastingBot.token, 'apps.connections.open');
+  assert.ok(ticket.ok);
   await startAlone(0);
   const write = () => outcomeOf(team.grpc(wrong, team.operator, 'CreateChannel', { channelId: 'late' }));
   const waiting = [write(), outcomeOf(team.grpc(wrong, team.operator, 'ListChannels'))];
@@ -87,6 +92,11 @@ test('resumed at the time of its last stop, it accepts nothing that has expired 
   await until('its readiness', async () => await readiness(wrong) === 'ok\n');
   assert.deepEqual([await ask(team.operator), await write(), await register()], [RETRY, RETRY, RETRY]);
   assert.equal(await ask(dated(-7200, -3600)), 'UNAUTHENTICATED TOKEN_EXPIRED');
+  const fresh = [DAY_MS / 2, DAY_MS].map((ms) => dated(ms / 1000, ms / 1000 + 600));
+  assert.deepEqual(await Promise.all(fresh.map(ask)), [RETRY, 'OK']);
+  assert.equal(await outcomeOf(team.grpc(wrong, fresh[1], 'UpdateChannel', { channelId: 'a', name: 'new' })), 'OK');
+  await assert.rejects(SlackSocket.at(ticket.url));
+  await (await SlackSocket.open(wrong, lastingBot.token)).close();
   const { channels } = await team.grpc(wrong, team.root, 'ListChannels');
   assert.deepEqual(channels.map(({ channelId }) => channelId), ['a']);
 

@@ -359,6 +359,22 @@ static void test_a_leader_with_the_slow_clock_proposes_nothing_that_has_expired(
     assert_int_equal(net_status(scene->net, scene->follower).raft.role, RAFT_LEADER);
 }
 
+static void test_an_outvoted_clock_is_no_rival_for_a_node_that_restarts(void **state)
+{
+    struct scene *scene = *state;
+    set_clock(scene, scene->leader, YEAR_MS);
+    net_run(scene->net, 2 * NS_PER_S);
+    net_isolate(scene->net, scene->third);
+    net_stop_node(scene->net, scene->follower);
+    net_start_node(scene->net, scene->follower);
+    scene->net->nodes[scene->follower].node->options.on_rival_time = take_time;
+    net_connect(scene->net, scene->leader, scene->follower);
+    net_connect(scene->net, scene->follower, scene->leader);
+    published_ms = -1;
+    net_run(scene->net, 3 * NS_PER_S);
+    assert_int_equal(published_ms, 0);
+}
+
 int main(void)
 {
     log_set_level(LOG_LEVEL_ERROR);
@@ -371,6 +387,7 @@ int main(void)
         TEST(test_a_call_is_not_forwarded_before_the_leaders_clock_is_heard),
         TEST(test_of_two_clocks_after_a_restart_credentials_go_by_the_later),
         TEST(test_a_leader_with_the_slow_clock_proposes_nothing_that_has_expired),
+        TEST(test_an_outvoted_clock_is_no_rival_for_a_node_that_restarts),
         TEST(test_a_leader_within_the_limit_uses_its_own_clock),
         TEST(test_a_leader_that_jumps_uses_the_median_at_once),
         TEST(test_a_majority_may_move_the_time),

@@ -71,7 +71,8 @@ static inline size_t make_samples(struct peer_message *out)
                               .index = 1u << 20,
                               .cost = {1, 2, UINT32_MAX}}},
         {.kind = PEER_MESSAGE_APPLY_HASH, .apply_hash = {.index = 20, .hash = high, .contents = 3}},
-        {.kind = PEER_MESSAGE_CLOCK, .clock = {.wall_ms = -5, .sent_ns = high, .echo_ns = 7}},
+        {.kind = PEER_MESSAGE_CLOCK,
+         .clock = {.wall_ms = -5, .sent_ns = high, .echo_ns = 7, .agreed_ms = 9}},
     };
     memcpy(out, samples, sizeof(samples));
     return sizeof(samples) / sizeof(samples[0]);
@@ -164,7 +165,7 @@ static inline bool is_same_message(const struct peer_message *a, const struct pe
                a->apply_hash.contents == b->apply_hash.contents;
     case PEER_MESSAGE_CLOCK:
         return a->clock.wall_ms == b->clock.wall_ms && a->clock.sent_ns == b->clock.sent_ns &&
-               a->clock.echo_ns == b->clock.echo_ns;
+               a->clock.echo_ns == b->clock.echo_ns && a->clock.agreed_ms == b->clock.agreed_ms;
     }
     return false;
 }
