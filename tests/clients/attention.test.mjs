@@ -1,4 +1,5 @@
 // Threads, stored mentions, joining, and consumers of the inbox and from now on, in a cluster with accounts.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 // Photos, video, audio and #file= links in the web UI. The tests share one page of `./do run --team`.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';

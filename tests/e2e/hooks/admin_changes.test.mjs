@@ -1,4 +1,5 @@
 // What an operator or an admin changes for others: permissions by a reload, and a person's webhooks.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';

@@ -1,5 +1,6 @@
 // What is entered in the message box goes where it was meant to: commands, typed names, and files that are still uploading.
 // The tests share one page of `./do run --team`.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';

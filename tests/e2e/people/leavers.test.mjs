@@ -1,5 +1,6 @@
 // A person leaves: what the admin hands over and erases in the web UI, and what the others see. The tests build on each
 // other.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';

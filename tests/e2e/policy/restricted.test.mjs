@@ -1,4 +1,5 @@
 // A channel's policy in the chat: its editor, and what a restricted member sees.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../integration/lib/cluster.mjs';

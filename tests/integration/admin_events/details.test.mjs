@@ -1,4 +1,5 @@
 // The admin events of format 12, their details, and the filters.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Team, bearer } from '../lib/accounts.mjs';

@@ -1,4 +1,5 @@
 // What one person may add to the store in a day (docs/reference/configuration.md, "Per-client limits").
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';

@@ -1,5 +1,6 @@
 // What channels keep: limits, purges, deletion; and what readers in the middle are told. Over gRPC with
 // a stock client, over the WebSocket, and by raftogramctl.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, statSync } from 'node:fs';

@@ -1,4 +1,5 @@
 // raftogramctl: send -file, file and search.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';

@@ -1,4 +1,5 @@
 // raftogramctl import: people, channels and messages, and invite -unclaimed. Each test has names of its own.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';

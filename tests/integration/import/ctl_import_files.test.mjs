@@ -1,4 +1,5 @@
 // raftogramctl import: files from the export and from a host, and runs that are interrupted.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';

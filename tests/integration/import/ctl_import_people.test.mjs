@@ -1,4 +1,5 @@
 // raftogramctl import: who gets in, and who stays apart. Each test has names of its own.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Target, person, said, writeMattermost } from '../lib/imports.mjs';

@@ -1,5 +1,6 @@
 // One member's large requests and unread counts beside everybody else. The queues have their unit tests in
 // tests/unit/dispatch/turns_test.c.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { gzipSync } from 'node:zlib';

@@ -1,4 +1,5 @@
 // EraseUser: after Compact no file of a node, and no new backup, has anything of the person but the id.
+// Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
