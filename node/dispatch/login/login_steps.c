@@ -55,6 +55,12 @@ static void note_refusal(struct dispatch *dispatch, const struct dispatch_login 
 void login_set_result(struct dispatch *dispatch, struct dispatch_login *login,
                       enum auth_result result, const struct auth_login *told, const char *address)
 {
+    if (result == AUTH_OK && login->principal != NULL &&
+        principal_is_expired(login->principal, cluster_time_rival_ms())) {
+        principal_drop(login->principal);
+        login->principal = NULL;
+        result = AUTH_TIME_IN_DOUBT;
+    }
     if (result != AUTH_OK) {
         dispatch_status_of_login(result, told->reason, &login->status);
     }

@@ -57,9 +57,24 @@ void accounts_hash_code(struct bytes user_id, const char *code, uint8_t *out)
     second_factor_hash_code(user_id, normalize(code, memory), out);
 }
 
+/* Apply checks an app's code by log time, which may be the wrong one of two clocks. */
+static bool is_time_disputed(const struct dispatch *dispatch)
+{
+    struct node_status node;
+    node_get_status(dispatch->node, &node);
+    return (cluster_time_is_pending() || cluster_time_rival_ms() != 0) && node.log_time_ms != 0 &&
+           cluster_time_latest_ms() - node.log_time_ms > TOTP_STEP_MS;
+}
+
 /* False: the call has been ended. */
 static bool add_code(struct work *work, struct bytes user_id, const char *code)
 {
+    char typed[TYPED_BYTES_MAX];
+    if (normalize(code, typed).size == TOTP_DIGITS && is_time_disputed(work->dispatch)) {
+        dispatch_status_of_login(AUTH_TIME_IN_DOUBT, NULL, &work->call->status);
+        dispatch_finish_work(work, NULL);
+        return false;
+    }
     uint8_t hash[ACCOUNT_HASH_BYTES];
     struct buf inner = work->command;
     accounts_hash_code(user_id, code, hash);

@@ -155,7 +155,8 @@ static void set_email_applied(struct work *work)
 
 /* ---- ConfirmEmail ---- */
 
-/* Decides as apply will, so that a wrong code writes no log entry. */
+/* Decides as apply will, so that a wrong code writes no log entry. ERR_TIMEOUT: it may have
+ * expired. */
 static int foresee(struct address_work *task, const struct mail_change *change,
                    enum command_outcome *outcome)
 {
@@ -173,8 +174,10 @@ static int foresee(struct address_work *task, const struct mail_change *change,
         struct account_token session;
         rc = chat_find_token(dispatch->chat, pending.session.data, &memory[SESSION], &session);
     }
-    if (rc == 0 &&
-        mail_is_confirmable(&pending, &account, change->hash, (uint64_t)cluster_time_latest_ms())) {
+    const bool is_right = rc == 0 && mail_is_confirmable(&pending, &account, change->hash, 0);
+    if (is_right && (int64_t)pending.expires_ms <= cluster_time_latest_ms()) {
+        rc = cluster_time_is_in_doubt((int64_t)pending.expires_ms) ? ERR_TIMEOUT : 0;
+    } else if (is_right) {
         rc =
             chat_read_record(dispatch->chat, account_key_of_email(pending.email), &memory[HOLDERS]);
         *outcome = account_is_email_taken(buf_bytes(&memory[HOLDERS]), &account, pending.email)
@@ -210,7 +213,10 @@ static void confirm_check(struct catch_up *catch_up, const struct dispatch_statu
                                        .hash = {hash, sizeof(hash)}};
     enum command_outcome outcome;
     const int rc = foresee(task, &change, &outcome);
-    if (rc != 0) {
+    if (rc == ERR_TIMEOUT) {
+        dispatch_status_of_login(AUTH_TIME_IN_DOUBT, NULL, &work->call->status);
+        dispatch_finish_work(work, NULL);
+    } else if (rc != 0) {
         work_finish_with_error(work, rc);
     } else if (outcome != COMMAND_OK) {
         (void)work_refuse(work, outcome);

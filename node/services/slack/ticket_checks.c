@@ -16,6 +16,7 @@
 static_assert(TICKET_TOKEN_ID_BYTES == ACCOUNT_KEY_BYTES, "a ticket has a token's id");
 static_assert(TICKET_KEY_BYTES == HMAC_SHA256_BYTES, "a signer's key is an HMAC");
 
+#define AHEAD_MS_MAX (UINT64_C(5) * 60000) /* of the clock that has dated a ticket */
 #define COMMAND_ESTIMATE 8
 
 struct steps {
@@ -180,13 +181,29 @@ static int check_origin(const struct steps *steps)
     return keyring_has_old_member(steps->dispatch) ? 0 : ticket_check_seal(&ring, steps->text);
 }
 
+/* After the node has caught up, and so has heard other clocks. One that was ahead may have dated
+ * the ticket. */
+static enum auth_result check_time(const struct ticket *ticket)
+{
+    const uint64_t now_ms = (uint64_t)cluster_time_latest_ms();
+    if (ticket->expires_ms <= now_ms) {
+        return cluster_time_is_in_doubt((int64_t)ticket->expires_ms) ? AUTH_TIME_IN_DOUBT
+                                                                     : AUTH_TOKEN_EXPIRED;
+    }
+    /* That of a response is dated by its message, and a channel's time never goes back. */
+    const uint64_t lifetime_ms =
+        ticket->purpose == TICKET_SOCKET ? TICKET_SOCKET_MS : TICKET_UPLOAD_MS;
+    const bool is_early = ticket->purpose != TICKET_RESPONSE &&
+                          ticket->expires_ms - now_ms > lifetime_ms + AHEAD_MS_MAX;
+    return is_early ? AUTH_TOKEN_INVALID : AUTH_OK;
+}
+
 static enum auth_result verify(struct steps *steps)
 {
     struct ticket_check *check = steps->check;
-    /* The node may have heard other clocks while it caught up. */
-    if (check->ticket.expires_ms <= (uint64_t)cluster_time_latest_ms()) {
-        return cluster_time_is_in_doubt((int64_t)check->ticket.expires_ms) ? AUTH_TIME_IN_DOUBT
-                                                                           : AUTH_TOKEN_EXPIRED;
+    const enum auth_result timely = check_time(&check->ticket);
+    if (timely != AUTH_OK) {
+        return timely;
     }
     struct buf memory = {0};
     struct account_token token;

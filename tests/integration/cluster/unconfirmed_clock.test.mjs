@@ -9,6 +9,7 @@ import { PASSWORD } from '../lib/logins.mjs';
 import { callSlack } from '../lib/slack.mjs';
 import { SlackSocket } from '../lib/slack_socket.mjs';
 import { inSeconds } from '../lib/tokens.mjs';
+import { enableTotp } from '../lib/totp.mjs';
 import { WsClient } from '../lib/websocket.mjs';
 
 const RETRY = 'UNAVAILABLE NO_QUORUM';
@@ -65,6 +66,7 @@ test('far ahead, it ends no token, invite or WebSocket while the third node is d
   const ws = await WsClient.open(wrong.http);
   await callOn(ws, 'Authenticate', { token: lasting.authorization.replace('Bearer ', '') });
   const socket = await SlackSocket.open(wrong, bot.token);
+  const early = await callSlack(wrong, bot.token, 'apps.connections.open');
   setClock(wrong, YEAR_MS + DAY_MS);
   ws.socket.send(JSON.stringify({ jsonrpc: '2.0', id: 'late', method: 'WhoAmI', params: {} }));
   assert.equal((await ws.closed).code, 1013);
@@ -74,6 +76,7 @@ test('far ahead, it ends no token, invite or WebSocket while the third node is d
   await until('the token to be accepted', async () => await ask(team.operator) === 'OK');
   assert.equal(await register(), 'OK');
   await cluster.ready(wrong);
+  await assert.rejects(SlackSocket.at(early.url), /401/, 'a URL that was dated a year ahead');
 });
 
 test('resumed at the time of its last stop, it accepts nothing that has expired by the other clock', async () => {
@@ -81,6 +84,9 @@ test('resumed at the time of its last stop, it accepts nothing that has expired 
   const lastingBot = await team.call(team.root, 'CreateToken', { userId: 'bot', name: 'lasting' });
   const ticket = await callSlack(wrong, lastingBot.token, 'apps.connections.open');
   assert.ok(ticket.ok);
+  const brief = await team.call(team.root, 'CreateToken', { userId: 'bot', name: 'brief', ttlMs: HOUR_MS });
+  const cyd = await team.join('cyd');
+  const { recoveryCodes } = await enableTotp((method, request) => team.call(cyd, method, request));
   await startAlone(0);
   const write = () => outcomeOf(team.grpc(wrong, team.operator, 'CreateChannel', { channelId: 'late' }));
   const waiting = [write(), outcomeOf(team.grpc(wrong, team.operator, 'ListChannels'))];
@@ -95,7 +101,12 @@ test('resumed at the time of its last stop, it accepts nothing that has expired 
   const fresh = [DAY_MS / 2, DAY_MS].map((ms) => dated(ms / 1000, ms / 1000 + 600));
   assert.deepEqual(await Promise.all(fresh.map(ask)), [RETRY, 'OK']);
   assert.equal(await outcomeOf(team.grpc(wrong, fresh[1], 'UpdateChannel', { channelId: 'a', name: 'new' })), 'OK');
-  await assert.rejects(SlackSocket.at(ticket.url));
+  await assert.rejects(SlackSocket.at(ticket.url), /503/);
+  const ws = await WsClient.open(wrong.http);
+  assert.equal(await outcomeOf(callOn(ws, 'Authenticate', { token: brief.token })), RETRY);
+  ws.socket.terminate();
+  const login = (secondFactor) => outcomeOf(team.connect(wrong, {}, 'Login', { userId: 'cyd', password: PASSWORD, secondFactor }));
+  assert.deepEqual([await login('123456'), await login(recoveryCodes[0])], [RETRY, 'OK']);
   await (await SlackSocket.open(wrong, lastingBot.token)).close();
   const { channels } = await team.grpc(wrong, team.root, 'ListChannels');
   assert.deepEqual(channels.map(({ channelId }) => channelId), ['a']);
