@@ -420,8 +420,9 @@ bool login_begin_steps(struct dispatch *dispatch, const struct login_request *re
     if (request->kind == LOGIN_JWT) {
         waiting->keys.done = on_keys;
         is_waiting = sign_on_await_keys(dispatch, &waiting->keys);
-        login_set_result(dispatch, login, is_waiting ? AUTH_OK : AUTH_KEY_UNKNOWN, &request->told,
-                         request->address);
+        if (!is_waiting) {
+            login_set_result(dispatch, login, AUTH_KEY_UNKNOWN, &request->told, request->address);
+        }
     } else if (request->kind == LOGIN_PASSWORD && !dispatch_has_accounts(dispatch)) {
         is_waiting = queue_password(waiting);
     } else {

@@ -51,12 +51,6 @@ static struct bytes normalize(const char *code, char memory[TYPED_BYTES_MAX])
     return (struct bytes){memory, count};
 }
 
-void accounts_hash_code(struct bytes user_id, const char *code, uint8_t *out)
-{
-    char memory[TYPED_BYTES_MAX];
-    second_factor_hash_code(user_id, normalize(code, memory), out);
-}
-
 /* Apply checks an app's code by log time, which may be the wrong one of two clocks. */
 static bool is_time_disputed(const struct dispatch *dispatch)
 {
@@ -66,18 +60,27 @@ static bool is_time_disputed(const struct dispatch *dispatch)
            cluster_time_latest_ms() - node.log_time_ms > TOTP_STEP_MS;
 }
 
-/* False: the call has been ended. */
-static bool add_code(struct work *work, struct bytes user_id, const char *code)
+bool accounts_hash_code(struct work *work, struct bytes user_id, const char *code, uint8_t *out)
 {
-    char typed[TYPED_BYTES_MAX];
-    if (normalize(code, typed).size == TOTP_DIGITS && is_time_disputed(work->dispatch)) {
+    char memory[TYPED_BYTES_MAX];
+    const struct bytes typed = normalize(code, memory);
+    if (typed.size == TOTP_DIGITS && is_time_disputed(work->dispatch)) {
         dispatch_status_of_login(AUTH_TIME_IN_DOUBT, NULL, &work->call->status);
         dispatch_finish_work(work, NULL);
         return false;
     }
+    second_factor_hash_code(user_id, typed, out);
+    return true;
+}
+
+/* False: the call has been ended. */
+static bool add_code(struct work *work, struct bytes user_id, const char *code)
+{
     uint8_t hash[ACCOUNT_HASH_BYTES];
+    if (!accounts_hash_code(work, user_id, code, hash)) {
+        return false;
+    }
     struct buf inner = work->command;
-    accounts_hash_code(user_id, code, hash);
     work->command = (struct buf){0};
     second_factor_append_command(&(struct second_factor_change){.operation = SECOND_FACTOR_PROVE,
                                                                 .user_id = user_id,

@@ -214,7 +214,9 @@ static bool confirm_prepare(struct work *work)
     uint8_t code[ACCOUNT_HASH_BYTES];
     uint8_t hashes[SECOND_FACTOR_RECOVERY_CODES][ACCOUNT_HASH_BYTES];
     struct second_factor_change change = change_of_caller(work, SECOND_FACTOR_CONFIRM);
-    accounts_hash_code(change.user_id, request->code, code);
+    if (!accounts_hash_code(work, change.user_id, request->code, code)) {
+        return false;
+    }
     for (size_t i = 0; i < SECOND_FACTOR_RECOVERY_CODES; i++) {
         create_recovery_code(shown->recovery_codes[i]);
         second_factor_hash_code(change.user_id, bytes_of_text(shown->recovery_codes[i]), hashes[i]);
@@ -274,7 +276,9 @@ static void remove_verified(struct work *work, struct bytes password)
         (void)work_refuse(work, COMMAND_SECOND_FACTOR_REQUIRED);
         return;
     }
-    accounts_hash_code(change.user_id, request->code, code);
+    if (!accounts_hash_code(work, change.user_id, request->code, code)) {
+        return;
+    }
     change.password = password;
     change.code = (struct bytes){code, sizeof(code)};
     second_factor_append_command(&change, &work->command);

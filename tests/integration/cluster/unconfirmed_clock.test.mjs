@@ -107,6 +107,9 @@ test('resumed at the time of its last stop, it accepts nothing that has expired 
   ws.socket.terminate();
   const login = (secondFactor) => outcomeOf(team.connect(wrong, {}, 'Login', { userId: 'cyd', password: PASSWORD, secondFactor }));
   assert.deepEqual([await login('123456'), await login(recoveryCodes[0])], [RETRY, 'OK']);
+  for (const [method, more] of [['RemoveTotp', { password: PASSWORD }], ['ConfirmTotp', {}]]) {
+    assert.equal(await outcomeOf(team.connect(wrong, cyd, method, { code: '123456', ...more })), RETRY, method);
+  }
   await (await SlackSocket.open(wrong, lastingBot.token)).close();
   const { channels } = await team.grpc(wrong, team.root, 'ListChannels');
   assert.deepEqual(channels.map(({ channelId }) => channelId), ['a']);
