@@ -160,6 +160,7 @@ describe('daily allowances', () => {
     const responses = [];
     for (const name of ['one', 'two']) {
       const { path } = await call(owner, 'CreateIncomingHook', { channelId: 'own-hooks', name });
+      await call(owner, 'ListChannels', {}); // a follower that lacks the hook may respond 503 to a large post
       responses.push(await exchange(node, path, { method: 'POST', body: 'x'.repeat(60 * KIB) }));
     }
     assert.deepEqual(responses.map(({ status }) => status), [200, 429]);
