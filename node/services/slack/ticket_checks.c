@@ -118,13 +118,34 @@ static int derive_signer(const struct steps *steps, struct ticket_signer *out)
     return rc;
 }
 
+/* True if the time by which this node dates tickets may be far ahead. */
+static bool may_be_ahead(const struct dispatch *dispatch)
+{
+    struct node_status node;
+    node_get_status(dispatch->node, &node);
+    return node.log_time_ms != 0 &&
+           cluster_time_latest_ms() > node.log_time_ms + (int64_t)AHEAD_MS_MAX;
+}
+
+/* A ticket that is dated far ahead must not come back to life on that date. So it gets another key,
+ * which is accepted only while may_be_ahead(). */
+static int make_provisional(struct ticket_signer *signer)
+{
+    const struct ticket_signer usual = *signer;
+    return hmac_sha256((struct bytes){usual.key, sizeof(usual.key)}, bytes_of_text("provisional"),
+                       signer->key);
+}
+
 /* ---- signing ---- */
 
 static void find_signer(struct catch_up *waiter, const struct dispatch_status *status)
 {
     struct steps *steps = CONTAINER_OF(waiter, struct steps, catch_up);
-    const int rc = derive_signer(steps, &steps->check->signer);
-    if (rc != 0 && status->code != DISPATCH_OK) {
+    int rc = derive_signer(steps, &steps->check->signer);
+    if (rc == 0 && may_be_ahead(steps->dispatch)) {
+        rc = make_provisional(&steps->check->signer);
+    }
+    if ((rc != 0 || cluster_time_is_pending()) && status->code != DISPATCH_OK) {
         steps->check->status = *status;
     } else if (rc == ERR_NOT_FOUND && steps->command.size == 0) {
         uint8_t secret[TICKET_SECRET_BYTES];
@@ -170,10 +191,20 @@ static void refuse(struct steps *steps, enum auth_result result)
     end(steps);
 }
 
+static bool is_signed(const struct steps *steps)
+{
+    struct ticket_signer signer = steps->check->signer;
+    if (ticket_is_signed(&signer, steps->text)) {
+        return true;
+    }
+    return may_be_ahead(steps->dispatch) && make_provisional(&signer) == 0 &&
+           ticket_is_signed(&signer, steps->text);
+}
+
 /* Errors: ERR_NOT_FOUND (no node has issued the ticket), ERR_NOMEM. */
 static int check_origin(const struct steps *steps)
 {
-    if (!ticket_is_signed(&steps->check->signer, steps->text)) {
+    if (!is_signed(steps)) {
         return ERR_NOT_FOUND;
     }
     struct keyring ring;
