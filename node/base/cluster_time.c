@@ -74,6 +74,11 @@ int64_t cluster_time_rival_ms(void)
     return base_ms != 0 ? base_ms + boot_ms() : 0;
 }
 
+bool cluster_time_is_unconfirmed(void)
+{
+    return cluster_time_is_pending() || cluster_time_rival_ms() != 0;
+}
+
 int64_t cluster_time_latest_ms(void)
 {
     const int64_t now_ms = cluster_time_ms();

@@ -24,6 +24,8 @@ bool cluster_time_is_pending(void);
  * there is none. */
 void cluster_time_set_rival(int64_t wall_ms);
 int64_t cluster_time_rival_ms(void);
+/* True while the time is pending, or has such a rival. */
+bool cluster_time_is_unconfirmed(void);
 /* The later of cluster_time_ms() and that clock. A credential must be valid by it. */
 int64_t cluster_time_latest_ms(void);
 /* True if it is too early to tell a client that a credential with this expiry has ended. */

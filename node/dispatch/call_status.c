@@ -161,6 +161,18 @@ void dispatch_status_encode(const struct dispatch_status *status, struct buf *ou
     buf_finish(&texts[1]);
 }
 
+static const char *explain_no_quorum(const struct node_request *request)
+{
+    if (request->valid_until_ms != 0 && request->valid_until_ms <= cluster_time_latest_ms()) {
+        return "the credential may have expired while the call waited";
+    }
+    if (request->lifetime_ms != 0 && request->leader != RAFT_NO_MEMBER &&
+        cluster_time_is_unconfirmed()) {
+        return "the nodes' clocks differ too much to date a new credential";
+    }
+    return "no leader is known that a quorum confirms";
+}
+
 void dispatch_status_of_outcome(struct dispatch *dispatch, const struct node_request *request,
                                 struct dispatch_status *status)
 {
@@ -176,14 +188,10 @@ void dispatch_status_of_outcome(struct dispatch *dispatch, const struct node_req
         status->leader_id = leader->node_id;
         break;
     }
-    case NODE_NO_QUORUM: {
-        const bool has_expired =
-            request->valid_until_ms != 0 && request->valid_until_ms <= cluster_time_latest_ms();
+    case NODE_NO_QUORUM:
         dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM", "%s: try again",
-                            has_expired ? "the credential may have expired while the call waited"
-                                        : "no leader is known that a quorum confirms");
+                            explain_no_quorum(request));
         break;
-    }
     case NODE_STANDS_STILL:
         dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
                             "this node does not get what is committed: use another");

@@ -272,6 +272,8 @@ static void verify(void *context)
         fail(login, ERR_IO,
              "The identity provider's signing key is not known yet. Try again in a few seconds.",
              attempt.label);
+    } else if (cluster_time_is_unconfirmed() && auth_depends_on_clock(result, &attempt)) {
+        fail(login, ERR_IO, "The servers' clocks differ. Try again later.", attempt.label);
     } else if (result != AUTH_OK) {
         snprintf(login->error, sizeof(login->error),
                  "The identity provider's response is not valid: %s. Tell your administrator.",

@@ -223,6 +223,7 @@ void enrol(struct dispatch *dispatch, struct enrolment *enrolment)
     }
     struct auth_rules *rules = auth_acquire(dispatch->options.auth);
     const bool is_admitted = encode(dispatch, rules, enrolment, &own->command);
+    const uint64_t lifetime_ms = auth_accounts_of(rules)->external_lifetime_ms;
     auth_release(rules);
     offer_email(dispatch, enrolment);
     access_describe(dispatch, &(struct dispatch_caller){0}, dispatch_method(DISPATCH_LOGIN),
@@ -232,6 +233,7 @@ void enrol(struct dispatch *dispatch, struct enrolment *enrolment)
     own->request = (struct node_request){
         .kind = NODE_REQUEST_COMMAND,
         .deadline_ns = UINT64_MAX,
+        .lifetime_ms = enrolment->is_login ? lifetime_ms : 0,
         .may_forward = true,
         .may_repeat = true,
         .command = own->command.data,

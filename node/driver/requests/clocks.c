@@ -108,14 +108,32 @@ static int count_agreeing(const struct node *node, const struct readings *readin
     return count;
 }
 
+/* Returns the last time that a majority agreed on, advanced to now; 0: no voter remembers one. */
+static int64_t recall_agreed(const struct node *node)
+{
+    if (node->clocks.has_agreed) {
+        return node->clocks.agreed_ms + ms_of(node->now_ns);
+    }
+    int64_t latest_ms = 0;
+    RAFT_FOR_EACH (member, voters_of(node)) {
+        const struct node_clock_report *report = &node->clocks.reports[member];
+        if (is_heard(node, member) && report->agreed_ms != 0) {
+            const int64_t age_ms = ms_of(node->now_ns - report->received_ns);
+            latest_ms = MAX(latest_ms, report->agreed_ms + age_ms);
+        }
+    }
+    return latest_ms;
+}
+
 /* With one node down, "the earlier of two" alone would let a clock that is years behind date
  * messages, which retention would then delete early. */
 static int64_t median(const struct node *node, const struct readings *readings)
 {
     int64_t low_ms = readings->sorted_ms[(readings->count - 1) / 2];
     int64_t high_ms = readings->sorted_ms[readings->count / 2];
-    if (node->clocks.has_agreed) {
-        return clamp(node->clocks.agreed_ms + ms_of(node->now_ns), low_ms, high_ms);
+    const int64_t agreed_ms = recall_agreed(node);
+    if (agreed_ms != 0) {
+        return clamp(agreed_ms, low_ms, high_ms);
     }
     /* A clock that is ahead does more harm, so it must be the nearer one by a clear margin. */
     int64_t logged_ms = node->clocks.logged_ms;
@@ -200,8 +218,13 @@ int64_t node_estimate_log_time(const struct node *node)
     return clock_wall_ms(node->options.clock) + node->clocks.correction_ms;
 }
 
-bool node_is_credential_expired(const struct node *node, const struct node_request *request)
+bool node_is_credential_in_doubt(const struct node *node, const struct node_request *request)
 {
+    if (request->lifetime_ms != 0 &&
+        node->clocks.disputed_ms >
+            MAX((int64_t)(request->lifetime_ms / 2), CLUSTER_TIME_TOLERANCE_MS)) {
+        return true;
+    }
     const int64_t now_ms = MAX(node->clocks.published_ms, node->clocks.rival_ms);
     return request->valid_until_ms != 0 &&
            request->valid_until_ms < now_ms - CLUSTER_TIME_TOLERANCE_MS;
@@ -210,8 +233,9 @@ bool node_is_credential_expired(const struct node *node, const struct node_reque
 bool node_awaits_leader_clock(const struct node *node, const struct node_request *request)
 {
     const raft_member leader = node->leadership.leader;
-    return request->valid_until_ms != 0 && !node->clocks.has_agreed &&
-           node->formats.members[leader] >= NODE_CLOCK_FORMAT && !is_heard(node, leader);
+    return (request->valid_until_ms != 0 || request->lifetime_ms != 0) &&
+           !node->clocks.has_agreed && node->formats.members[leader] >= NODE_CLOCK_FORMAT &&
+           !is_heard(node, leader);
 }
 
 void node_take_clock_report(struct node *node, raft_member from, const struct peer_clock *report)
@@ -365,6 +389,8 @@ static void publish_rival(struct node *node, int64_t own_ms, int64_t elapsed_ms)
     const int64_t latest_ms = is_open ? find_latest(node, own_ms) : own_ms;
     node->clocks.rival_ms =
         latest_ms - own_ms > CLUSTER_TIME_TOLERANCE_MS ? latest_ms + elapsed_ms : 0;
+    const int64_t log_time_ms = node->clocks.log_time_ms;
+    node->clocks.disputed_ms = is_open && log_time_ms != 0 ? latest_ms - log_time_ms : 0;
     if (node->options.on_rival_time != NULL) {
         node->options.on_rival_time(node->clocks.rival_ms);
     }

@@ -6,8 +6,8 @@
  *   are too old to report count as agreeing;
  * - otherwise the median of the voters that this node hears. An even number has two middle clocks.
  *   The last time that a majority agreed on, advanced by the monotonic clock, then decides between
- *   them. After a restart there is none: the earlier clock wins, unless it is further behind
- *   the newest command in the log than the later clock is ahead of it;
+ *   them. After a restart, another voter may remember it. If none does, the earlier clock wins,
+ *   unless it is further behind the newest command in the log than the later clock is ahead of it;
  * - unknown while this node hears no majority.
  *
  * That choice is a guess after a restart, so credentials must then be valid by the later clock too,
@@ -55,6 +55,7 @@ struct node_clocks {
     uint32_t wrong_clocks; /* the members that it warns of, a bit each */
     int64_t published_ms;  /* the time that credentials go by; 0: this node's clock */
     int64_t rival_ms;      /* 0: none */
+    int64_t disputed_ms;   /* how far a guessed log time may be behind */
     bool is_far_ahead;     /* of log time, by over NODE_CLOCK_JUMP_MS, and it goes by its clock */
 };
 
@@ -65,8 +66,9 @@ void node_note_stamp(struct node *node, struct bytes command);
 bool node_log_time(const struct node *node, int64_t *out);
 /* Returns this node's clock with the last known correction. Cheap, and available on every node. */
 int64_t node_estimate_log_time(const struct node *node);
-/* True if the request's credential has expired by a time that its admission may not have known. */
-bool node_is_credential_expired(const struct node *node, const struct node_request *request);
+/* True if the request's credential has expired by a time that its admission may not have known, or
+ * if the one that it issues cannot be dated. */
+bool node_is_credential_in_doubt(const struct node *node, const struct node_request *request);
 /* True if the command must not be forwarded yet: the leader's clock may show that. */
 bool node_awaits_leader_clock(const struct node *node, const struct node_request *request);
 void node_take_clock_report(struct node *node, raft_member from, const struct peer_clock *report);

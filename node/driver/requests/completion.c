@@ -70,7 +70,7 @@ void node_finish_request(struct node *node, struct node_request *request, enum n
         outcome = NODE_COMMIT_UNKNOWN;
     }
     if (request->kind == NODE_REQUEST_READ && outcome == NODE_OK &&
-        node_is_credential_expired(node, request)) {
+        node_is_credential_in_doubt(node, request)) {
         outcome = NODE_NO_QUORUM;
     }
     outcome = is_due_to_disk(node, outcome) ? NODE_DISK_FULL : outcome;

@@ -66,7 +66,7 @@ void node_forward_waiting(struct node *node)
         if (request->may_forward && node_awaits_leader_clock(node, request)) {
             return;
         }
-        if (request->may_forward && node_is_credential_expired(node, request)) {
+        if (request->may_forward && node_is_credential_in_doubt(node, request)) {
             node_finish_request(node, request, NODE_NO_QUORUM);
             continue;
         }

@@ -110,7 +110,7 @@ static uint32_t fill_batch(struct node *node, raft_index first, int64_t wall_ms,
         if (node_hold_behind_stranded(node, request)) {
             continue;
         }
-        if (node_is_credential_expired(node, request)) {
+        if (node_is_credential_in_doubt(node, request)) {
             node_finish_request(node, request, NODE_NO_QUORUM);
             continue;
         }

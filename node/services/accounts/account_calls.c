@@ -175,6 +175,7 @@ bool accounts_encode(struct account_work *task)
     task->change.folded = buf_bytes(&task->folded);
     task->change.previous = buf_bytes(&task->previous);
     task->change.channels = buf_bytes(&task->channels);
+    task->work->request.lifetime_ms = task->change.ttl_ms;
     account_change_append_command(&task->change, command);
     command->failed |= buf_failed(&task->roles) || buf_failed(&task->admin_roles) ||
                        buf_failed(&task->folded) || buf_failed(&task->previous) ||

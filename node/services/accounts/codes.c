@@ -56,7 +56,7 @@ static bool is_time_disputed(const struct dispatch *dispatch)
 {
     struct node_status node;
     node_get_status(dispatch->node, &node);
-    return (cluster_time_is_pending() || cluster_time_rival_ms() != 0) && node.log_time_ms != 0 &&
+    return cluster_time_is_unconfirmed() && node.log_time_ms != 0 &&
            cluster_time_latest_ms() - node.log_time_ms > TOTP_STEP_MS;
 }
 

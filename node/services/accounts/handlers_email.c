@@ -75,6 +75,7 @@ static void set_email_submit(struct work *work, struct bytes verified)
                                               .email = email_of(work),
                                               .proof = {proof, verified.size}},
                         &work->command);
+    work->request.lifetime_ms = MAIL_CONFIRMATION_TTL_MS;
     if (work_prepare_encoded(work)) {
         accounts_submit_with_code(work, bytes_of_text(user_id), request->second_factor);
     }

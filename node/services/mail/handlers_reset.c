@@ -213,6 +213,8 @@ static bool request_prepare(struct work *work)
     work_keep(work, call, free);
     work->request.kind = NODE_REQUEST_READ;
     work->request.needed_format = COMMAND_TEAM_FORMAT;
+    /* Not with the command, whose refusal would show that the account exists. */
+    work->request.lifetime_ms = MAIL_RESET_TTL_MS;
     return (login_of(work).size > 0 && login_of(work).size <= ACCOUNT_EMAIL_BYTES_MAX) ||
            work_refuse_field(work, "INVALID_FIELD",
                              "login must be a user id or an address, of at most 254 bytes");

@@ -27,6 +27,7 @@ static bool renew_prepare(struct work *work)
     if (change.max_ms == 0 || caller->standing.token_kind != ACCOUNT_SESSION) {
         return work_refuse(work, COMMAND_NOT_RENEWABLE);
     }
+    work->request.lifetime_ms = change.ttl_ms;
     renewal_append_command(&change, &work->command);
     return work_prepare_encoded(work);
 }

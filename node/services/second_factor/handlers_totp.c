@@ -161,6 +161,7 @@ static void begin_verified(struct work *work, struct bytes password)
     random_bytes(secret, sizeof(secret));
     change.password = password;
     change.secret = (struct bytes){secret, sizeof(secret)};
+    work->request.lifetime_ms = SECOND_FACTOR_SETUP_TTL_MS;
     second_factor_append_command(&change, &work->command);
     struct shown *shown = keep_shown(work);
     if (shown != NULL) {

@@ -35,8 +35,9 @@ export const callOn = (ws, method, request) =>
   ws.call(method, request, { patience: 0 }).catch((error) => Promise.reject(Refusal.ofJsonRpc(error)));
 
 export class Team {
-  // options: those of Cluster, and `auth`, more lines for that section. The cluster is not started.
-  static async create({ extra = '', auth = '', ...options } = {}) {
+  // options: those of Cluster, `auth`, more lines for that section, and `accounts`, more keys of auth.accounts, each
+  // after a comma. The cluster is not started.
+  static async create({ extra = '', auth = '', accounts = '', ...options } = {}) {
     const team = new Team();
     const dir = mkdtempSync(join(tmpdir(), 'raftogram-'));
     team.issuer = new Issuer(dir);
@@ -45,7 +46,7 @@ export class Team {
     team.clients = new Map();
     const section = `auth:
   mode: required
-  accounts: {enabled: true, setup_code_file: ${team.setupFile}}
+  accounts: {enabled: true, setup_code_file: ${team.setupFile}${accounts}}
   jwt: {keys_dir: ${team.issuer.dir}}
   users_file: ${writeUsers(dir)}
   roles:

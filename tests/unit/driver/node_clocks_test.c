@@ -250,17 +250,19 @@ static void test_a_clock_that_was_stopped_with_its_node_yields_to_new_commands(v
     set_clock(scene, scene->leader, YEAR_MS);
     set_clock(scene, scene->third, YEAR_MS);
     net_run(scene->net, 2 * NS_PER_S);
+    assert_dated(scene, YEAR_MS);
     net_stop_node(scene->net, scene->follower);
     net_start_node(scene->net, scene->follower);
     net_isolate(scene->net, scene->third);
+    net_stop_node(scene->net, scene->leader); /* so that it forgets the agreed time */
+    net_start_node(scene->net, scene->leader);
     scene->net->nodes[scene->follower].node->options.on_log_time = take_time;
     net_connect(scene->net, scene->leader, scene->follower);
     net_connect(scene->net, scene->follower, scene->leader);
     published_ms = -1;
-    net_run(scene->net, 3 * NS_PER_S);
+    net_run(scene->net, 20 * NS_PER_MS);
     assert_int_equal(published_ms, 0);
-    assert_dated(scene, YEAR_MS);
-    net_run(scene->net, NS_PER_S);
+    net_run(scene->net, 4 * NS_PER_S);
     assert_int_equal(published_ms / YEAR_MS, 51);
 }
 
@@ -341,9 +343,9 @@ static void test_of_two_clocks_after_a_restart_credentials_go_by_the_later(void 
     assert_false(net_status(scene->net, scene->leader).is_far_ahead);
 }
 
-static void test_a_leader_with_the_slow_clock_proposes_nothing_that_has_expired(void **state)
+/* Restarts the leader, which becomes scene->follower, and will win the next election. */
+static void restart_with_longer_log(struct scene *scene)
 {
-    struct scene *scene = *state;
     net_isolate(scene->net, scene->follower);
     net_isolate(scene->net, scene->third);
     net_isolate(scene->net, scene->leader);
@@ -354,6 +356,26 @@ static void test_a_leader_with_the_slow_clock_proposes_nothing_that_has_expired(
     *scene = (struct scene){scene->net, scene->follower, scene->leader, scene->third};
     net_stop_node(scene->net, scene->follower);
     net_start_node(scene->net, scene->follower);
+}
+
+static void test_a_restarted_leader_takes_the_time_that_a_follower_remembers(void **state)
+{
+    struct scene *scene = *state;
+    restart_with_longer_log(scene);
+    set_clock(scene, scene->leader, DAY_MS);
+    scene->net->nodes[scene->leader].node->clocks.agreed_ms += DAY_MS; /* an outage of a day */
+    net_connect(scene->net, scene->leader, scene->follower);
+    net_connect(scene->net, scene->follower, scene->leader);
+    net_run(scene->net, 4 * NS_PER_S);
+    assert_int_equal(net_status(scene->net, scene->follower).raft.role, RAFT_LEADER);
+    scene->leader = scene->follower;
+    assert_dated(scene, DAY_MS);
+}
+
+static void test_a_leader_with_the_slow_clock_proposes_nothing_that_has_expired(void **state)
+{
+    struct scene *scene = *state;
+    restart_with_longer_log(scene);
     set_clock(scene, scene->leader, DAY_MS);
     assert_waiting_calls_are_checked(scene, true);
     assert_int_equal(net_status(scene->net, scene->follower).raft.role, RAFT_LEADER);
@@ -386,6 +408,7 @@ int main(void)
         TEST(test_a_waiting_call_is_checked_by_the_leaders_clock),
         TEST(test_a_call_is_not_forwarded_before_the_leaders_clock_is_heard),
         TEST(test_of_two_clocks_after_a_restart_credentials_go_by_the_later),
+        TEST(test_a_restarted_leader_takes_the_time_that_a_follower_remembers),
         TEST(test_a_leader_with_the_slow_clock_proposes_nothing_that_has_expired),
         TEST(test_an_outvoted_clock_is_no_rival_for_a_node_that_restarts),
         TEST(test_a_leader_within_the_limit_uses_its_own_clock),

@@ -1,0 +1,95 @@
+// New credentials while two nodes have restarted with different clocks, and log time follows the earlier one.
+// Long: needs a mail relay, and restarts a cluster for each case.
+import assert from 'node:assert/strict';
+import { after, before, describe, test } from 'node:test';
+import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
+import { DAY_MS, setClock } from '../lib/clock.mjs';
+import { until } from '../lib/cluster.mjs';
+import { PASSWORD } from '../lib/logins.mjs';
+import { MockProvider } from '../lib/mock_provider.mjs';
+import { Relay, codeIn, needsRelay } from '../lib/relay.mjs';
+import { Browser, PUBLIC_URL } from '../lib/sign_on.mjs';
+import { callSlack } from '../lib/slack.mjs';
+import { SlackSocket } from '../lib/slack_socket.mjs';
+import { inSeconds } from '../lib/tokens.mjs';
+
+const RETRY = 'UNAVAILABLE NO_QUORUM';
+const GAP_MS = 20 * DAY_MS; // a session lasts 30
+
+describe('two clocks', needsRelay(), () => {
+  let relay, provider, team, cluster, slow, fast, third;
+
+  before(async () => {
+    [relay, provider] = await Promise.all([Relay.start(), MockProvider.start()]);
+    team = await Team.create({
+      accounts: ', session_max: 2160h',
+      auth: `  oidc: {issuer: "${provider.url}", client_id: chat}`,
+      extra: `http: {public_url: "${PUBLIC_URL}"}\nslack: {enabled: true}\n${relay.section()}`,
+    });
+    ({ cluster } = await team.start());
+    [slow, fast, third] = cluster.nodes;
+    await team.call(team.root, 'CreateBot', { userId: 'bot', roles: ['member'] });
+  });
+  after(() => Promise.all([team?.destroy(), relay?.stop(), provider?.down()]));
+
+  async function restart(errorsMs) {
+    await Promise.all(cluster.nodes.map(({ index }) => cluster.kill(index)));
+    const nodes = errorsMs.map((errorMs, index) => {
+      setClock(cluster.nodes[index], errorMs);
+      return cluster.startNode(index);
+    });
+    for (const node of nodes) await until('a quorum', () => team.connect(node, team.root, 'ListChannels'));
+    if (errorsMs[0] !== errorsMs[1]) await Promise.all(nodes.map((node) => node.process.event('clock_offset')));
+  }
+
+  test('a Slack URL that was dated ahead does not work when that date comes', async () => {
+    const { token } = await team.call(team.root, 'CreateToken', { userId: 'bot', name: 'test' });
+    const issue = async () => (await callSlack(fast, token, 'apps.connections.open')).url.replace(new URL(PUBLIC_URL).host, fast.http);
+    await restart([0, DAY_MS]);
+    const issuedMs = Date.now();
+    const url = await issue();
+    await (await SlackSocket.at(url)).close();
+    const errorMs = DAY_MS - (Date.now() - issuedMs) - 120_000; // the restart must not outlast the URL
+    await restart([errorMs, errorMs, errorMs]);
+    await (await SlackSocket.at(await issue())).close();
+    await assert.rejects(SlackSocket.at(url), /401/);
+  });
+
+  test('nothing is issued that would lose most of its lifetime', async () => {
+    await restart([DAY_MS, DAY_MS, DAY_MS]);
+    const setEmail = { email: 'root@example.com', password: PASSWORD };
+    await team.connect(slow, team.root, 'SetEmail', setEmail);
+    const confirmation = { code: codeIn(await relay.next(setEmail.email), 'confirm') };
+    const { code } = await team.connect(slow, team.root, 'CreateInvite', { roles: ['member'], ttlMs: 3 * GAP_MS });
+    const calls = [
+      [{}, 'Login', { userId: 'root', password: PASSWORD }],
+      [{}, 'Register', { code, userId: 'bob', password: PASSWORD }],
+      [{}, 'RequestPasswordReset', { login: 'root' }],
+      [{}, 'RequestPasswordReset', { login: 'nobody' }],
+      [team.root, 'CreateInvite', { roles: ['member'] }],
+      [team.root, 'CreateToken', { userId: 'bot', name: 'brief', ttlMs: GAP_MS }],
+      [team.root, 'SetEmail', setEmail],
+      [team.root, 'BeginTotp', { password: PASSWORD }],
+      [team.root, 'RenewSession', {}],
+    ];
+    const signOn = (node) => new Browser(node, provider)
+      .logIn({ sub: 'ann', roles: ['member'], iat: inSeconds(GAP_MS / 1000), exp: inSeconds(GAP_MS / 1000 + 600) });
+
+    await restart([DAY_MS, GAP_MS]);
+    for (const node of [slow, fast]) {
+      for (const call of calls) await assert.rejects(team.connect(node, ...call), { outcome: RETRY, message: /clocks differ/ }, call[1]);
+      assert.equal(await outcomeOf(team.connect(node, {}, 'ConfirmEmail', confirmation)), RETRY);
+      assert.equal((await signOn(node)).status, 503);
+      for (const ttlMs of [0, 3 * GAP_MS]) {
+        const { token } = await team.connect(node, team.root, 'CreateToken', { userId: 'bot', name: 'lasting', ttlMs });
+        assert.equal(await outcomeOf(team.connect(node, bearer(token), 'WhoAmI')), 'OK');
+      }
+    }
+
+    setClock(third, GAP_MS);
+    cluster.startNode(third.index);
+    for (const node of [slow, fast]) await until('a single sign-on', async () => (await signOn(node)).status === 200);
+    assert.match(await outcomeOf(team.connect(slow, {}, 'ConfirmEmail', confirmation)), /^PERMISSION_DENIED/);
+    for (const call of calls) assert.equal(await outcomeOf(team.connect(slow, ...call)), 'OK', call[1]);
+  });
+});
