@@ -147,7 +147,7 @@ void serve_readyz(struct http_frontend *frontend, const struct request *request,
         {"caught_up", node.is_caught_up, why_behind(&node, why, sizeof(why))},
         {"turning", !node.is_stale, "the node's thread hangs: its disk may not answer"},
         {"clock", !node.is_far_ahead,
-         "it is over an hour ahead of another node's, and no third one says which is right"},
+         "it is over an hour ahead of another node's, and no majority says which is right"},
         {"not_draining", !node.is_draining && frontend->phase == HTTP_SERVING,
          "the node is shutting down"},
     };

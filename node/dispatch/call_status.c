@@ -163,14 +163,12 @@ void dispatch_status_encode(const struct dispatch_status *status, struct buf *ou
 
 static const char *explain_no_quorum(const struct node_request *request)
 {
-    if (request->valid_until_ms != 0 && request->valid_until_ms <= cluster_time_latest_ms()) {
-        return "the credential may have expired while the call waited";
+    if (!request->is_time_in_doubt) {
+        return "no leader is known that a quorum confirms";
     }
-    if (request->lifetime_ms != 0 && request->leader != RAFT_NO_MEMBER &&
-        cluster_time_is_unconfirmed()) {
-        return "the nodes' clocks differ too much to date a new credential";
-    }
-    return "no leader is known that a quorum confirms";
+    return request->valid_until_ms != 0 && request->valid_until_ms <= cluster_time_latest_ms()
+               ? "the credential may have expired while the call waited"
+               : "the nodes' clocks differ too much to date a new credential";
 }
 
 void dispatch_status_of_outcome(struct dispatch *dispatch, const struct node_request *request,

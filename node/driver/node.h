@@ -159,7 +159,8 @@ struct node_request {
      * valid during the call. */
     void (*done)(struct node_request *request);
     /* Out. */
-    bool was_leader; /* READ: this node led when the request arrived */
+    bool was_leader;       /* READ: this node led when the request arrived */
+    bool is_time_in_doubt; /* NO_QUORUM: because of valid_until_ms or lifetime_ms */
     enum node_outcome outcome;
     struct command_result result;
     raft_member leader; /* NOT_LEADER: the leader, or RAFT_NO_MEMBER if unknown */

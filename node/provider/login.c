@@ -182,6 +182,11 @@ static enum auth_result check_id_token(struct login *login, struct principal **p
     struct auth_rules *rules = auth_acquire(login->provider->auth);
     enum auth_result result =
         auth_verify_id_token(rules, &id, cluster_time_ms(), person, &login->claims, attempt);
+    /* It comes straight from the provider, so it is enough that one of two clocks accepts it. */
+    const int64_t rival_ms = cluster_time_rival_ms();
+    if (rival_ms != 0 && auth_depends_on_clock(result, attempt)) {
+        result = auth_verify_id_token(rules, &id, rival_ms, person, &login->claims, attempt);
+    }
     auth_release(rules);
     return result;
 }
@@ -273,7 +278,8 @@ static void verify(void *context)
              "The identity provider's signing key is not known yet. Try again in a few seconds.",
              attempt.label);
     } else if (cluster_time_is_unconfirmed() && auth_depends_on_clock(result, &attempt)) {
-        fail(login, ERR_IO, "The servers' clocks differ. Try again later.", attempt.label);
+        fail(login, ERR_IO, "The server's clock is not confirmed yet. Try again later.",
+             attempt.label);
     } else if (result != AUTH_OK) {
         snprintf(login->error, sizeof(login->error),
                  "The identity provider's response is not valid: %s. Tell your administrator.",

@@ -1,5 +1,4 @@
 /* apps.connections.open, which returns the URL of a socket (socket/socket.h). */
-#include "base/cluster_time.h"
 #include "base/isolation.h"
 #include "slack/call.h"
 #include "slack/tickets.h"
@@ -17,9 +16,8 @@ static void on_signed(struct slack_tickets *tickets)
         slack_fail_status(call);
         return;
     }
-    const uint64_t now_ms = (uint64_t)cluster_time_latest_ms();
     const struct ticket ticket = {.purpose = TICKET_SOCKET,
-                                  .expires_ms = now_ms + TICKET_SOCKET_MS};
+                                  .expires_ms = tickets->signer.now_ms + TICKET_SOCKET_MS};
     struct buf url = {0};
     slack_ticket_append_url(&tickets->signer, &ticket, call->base_url, &url);
     slack_put_text(call, call->result, "url", buf_text(&url));

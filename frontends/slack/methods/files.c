@@ -1,6 +1,5 @@
 /* files.*. An upload has no channel until files.completeUploadExternal attaches it to a message. */
 #include "services/files/files.h"
-#include "base/cluster_time.h"
 #include "base/hex.h"
 #include "base/random.h"
 #include "raftogram/v1/apps.pb-c.h"
@@ -46,6 +45,7 @@ static void on_signed(struct slack_tickets *tickets)
     struct buf url = {0};
     char id[2 * sizeof(upload->file_id) + 1];
     hex_write(upload->file_id, sizeof(upload->file_id), id);
+    files->ticket.expires_ms = tickets->signer.now_ms + TICKET_UPLOAD_MS;
     slack_ticket_append_url(&tickets->signer, &files->ticket, call->base_url, &url);
     slack_put_text(call, call->result, "upload_url", buf_text(&url));
     slack_put_text(call, call->result, "file_id", slack_id('F', id).text);
@@ -76,7 +76,6 @@ static void get_upload_url(struct slack_call *call)
         return;
     }
     files->ticket.purpose = TICKET_UPLOAD;
-    files->ticket.expires_ms = (uint64_t)cluster_time_latest_ms() + TICKET_UPLOAD_MS;
     random_bytes(upload->file_id, sizeof(upload->file_id));
     upload->size = head.size;
     (void)snprintf(upload->name, sizeof(upload->name), "%s", name);

@@ -108,21 +108,23 @@ static int count_agreeing(const struct node *node, const struct readings *readin
     return count;
 }
 
-/* Returns the last time that a majority agreed on, advanced to now; 0: no voter remembers one. */
+/* Returns the last time that a majority agreed on, advanced to now; 0: no member knows one. */
 static int64_t recall_agreed(const struct node *node)
 {
     if (node->clocks.has_agreed) {
         return node->clocks.agreed_ms + ms_of(node->now_ns);
     }
     int64_t latest_ms = 0;
-    RAFT_FOR_EACH (member, voters_of(node)) {
+    for (raft_member member = 0; member < CLUSTER_MEMBERS_MAX; member++) {
         const struct node_clock_report *report = &node->clocks.reports[member];
         if (is_heard(node, member) && report->agreed_ms != 0) {
             const int64_t age_ms = ms_of(node->now_ns - report->received_ns);
             latest_ms = MAX(latest_ms, report->agreed_ms + age_ms);
         }
     }
-    return latest_ms;
+    /* The monotonic clock of a paused machine stands still too. */
+    const int64_t logged_ms = node->clocks.logged_ms;
+    return latest_ms >= logged_ms || agree(node, latest_ms, logged_ms) ? latest_ms : 0;
 }
 
 /* With one node down, "the earlier of two" alone would let a clock that is years behind date
@@ -363,15 +365,16 @@ static void publish_time(struct node *node, bool is_agreed, int64_t elapsed_ms)
     }
 }
 
-/* Returns the latest time of the voters that this node hears; `own_ms` once there are enough of
- * them for a median that outvotes a wrong clock. */
+/* Returns the latest time of the voters that this node hears, and at least `own_ms`. Once there are
+ * enough of them to outvote a wrong clock, only the later of two middle ones counts. */
 static int64_t find_latest(const struct node *node, int64_t own_ms)
 {
     struct readings readings;
     read_voters(node, own_ms, &readings);
     int64_t latest_ms = own_ms;
     if (readings.count >= MAX(3, readings.majority)) {
-        return latest_ms;
+        const bool is_guess = readings.count % 2 == 0 && recall_agreed(node) == 0;
+        return is_guess ? MAX(own_ms, readings.sorted_ms[readings.count / 2]) : own_ms;
     }
     RAFT_FOR_EACH (member, voters_of(node)) {
         const struct node_clock_report *report = &node->clocks.reports[member];

@@ -6,7 +6,7 @@
  *   are too old to report count as agreeing;
  * - otherwise the median of the voters that this node hears. An even number has two middle clocks.
  *   The last time that a majority agreed on, advanced by the monotonic clock, then decides between
- *   them. After a restart, another voter may remember it. If none does, the earlier clock wins,
+ *   them. After a restart, another member may remember it. If none does, the earlier clock wins,
  *   unless it is further behind the newest command in the log than the later clock is ahead of it;
  * - unknown while this node hears no majority.
  *

@@ -73,6 +73,8 @@ void node_finish_request(struct node *node, struct node_request *request, enum n
         node_is_credential_in_doubt(node, request)) {
         outcome = NODE_NO_QUORUM;
     }
+    request->is_time_in_doubt =
+        outcome == NODE_NO_QUORUM && node_is_credential_in_doubt(node, request);
     outcome = is_due_to_disk(node, outcome) ? NODE_DISK_FULL : outcome;
     /* An outcome that says "nothing was proposed" is true only for the last attempt. */
     bool is_unknown = request->is_unsure && outcome != NODE_OK && outcome != NODE_DEADLINE;

@@ -50,6 +50,7 @@ struct ticket_signer {
     uint8_t token_id[TICKET_TOKEN_ID_BYTES];
     uint8_t key[TICKET_KEY_BYTES];
     struct keyring_key sealer;
+    uint64_t now_ms; /* of ticket_find_signer(): the key suits only tickets that are dated by it */
 };
 
 /* Appends the ticket in base64url. Any thread; no I/O. Without memory, `out` fails. */

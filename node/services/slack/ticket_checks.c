@@ -110,6 +110,7 @@ static int derive_signer(const struct steps *steps, struct ticket_signer *out)
         struct keyring ring;
         keyring_get(steps->dispatch, &ring);
         out->sealer = ring.keys[0];
+        out->now_ms = (uint64_t)cluster_time_latest_ms();
         memcpy(out->token_id, steps->digest, sizeof(out->token_id));
         rc = hmac_sha256(buf_bytes(&secret), (struct bytes){steps->digest, sizeof(steps->digest)},
                          out->key);
@@ -119,12 +120,11 @@ static int derive_signer(const struct steps *steps, struct ticket_signer *out)
 }
 
 /* True if the time by which this node dates tickets may be far ahead. */
-static bool may_be_ahead(const struct dispatch *dispatch)
+static bool may_be_ahead(const struct dispatch *dispatch, uint64_t now_ms)
 {
     struct node_status node;
     node_get_status(dispatch->node, &node);
-    return node.log_time_ms != 0 &&
-           cluster_time_latest_ms() > node.log_time_ms + (int64_t)AHEAD_MS_MAX;
+    return node.log_time_ms != 0 && now_ms > (uint64_t)node.log_time_ms + AHEAD_MS_MAX;
 }
 
 /* A ticket that is dated far ahead must not come back to life on that date. So it gets another key,
@@ -142,7 +142,7 @@ static void find_signer(struct catch_up *waiter, const struct dispatch_status *s
 {
     struct steps *steps = CONTAINER_OF(waiter, struct steps, catch_up);
     int rc = derive_signer(steps, &steps->check->signer);
-    if (rc == 0 && may_be_ahead(steps->dispatch)) {
+    if (rc == 0 && may_be_ahead(steps->dispatch, steps->check->signer.now_ms)) {
         rc = make_provisional(&steps->check->signer);
     }
     if ((rc != 0 || cluster_time_is_pending()) && status->code != DISPATCH_OK) {
@@ -197,7 +197,7 @@ static bool is_signed(const struct steps *steps)
     if (ticket_is_signed(&signer, steps->text)) {
         return true;
     }
-    return may_be_ahead(steps->dispatch) && make_provisional(&signer) == 0 &&
+    return may_be_ahead(steps->dispatch, signer.now_ms) && make_provisional(&signer) == 0 &&
            ticket_is_signed(&signer, steps->text);
 }
 

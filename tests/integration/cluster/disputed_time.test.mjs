@@ -1,9 +1,9 @@
-// New credentials while two nodes have restarted with different clocks, and log time follows the earlier one.
+// New credentials while nodes have restarted with different clocks, and log time follows the earlier one.
 // Long: needs a mail relay, and restarts a cluster for each case.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
-import { DAY_MS, setClock } from '../lib/clock.mjs';
+import { DAY_MS, HOUR_MS, setClock } from '../lib/clock.mjs';
 import { until } from '../lib/cluster.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
 import { MockProvider } from '../lib/mock_provider.mjs';
@@ -15,6 +15,17 @@ import { inSeconds } from '../lib/tokens.mjs';
 
 const RETRY = 'UNAVAILABLE NO_QUORUM';
 const GAP_MS = 20 * DAY_MS; // a session lasts 30
+
+// Kills the voters, and starts one for each clock.
+async function restart(team, errorsMs, voters = team.cluster.nodes) {
+  await Promise.all(voters.map(({ index }) => team.cluster.kill(index)));
+  const nodes = errorsMs.map((errorMs, index) => {
+    setClock(voters[index], errorMs);
+    return team.cluster.startNode(index);
+  });
+  for (const node of nodes) await until('a quorum', () => team.connect(node, team.root, 'ListChannels'));
+  if (errorsMs[0] !== errorsMs[1]) await Promise.all(nodes.map((node) => node.process.event('clock_offset')));
+}
 
 describe('two clocks', needsRelay(), () => {
   let relay, provider, team, cluster, slow, fast, third;
@@ -32,31 +43,30 @@ describe('two clocks', needsRelay(), () => {
   });
   after(() => Promise.all([team?.destroy(), relay?.stop(), provider?.down()]));
 
-  async function restart(errorsMs) {
-    await Promise.all(cluster.nodes.map(({ index }) => cluster.kill(index)));
-    const nodes = errorsMs.map((errorMs, index) => {
-      setClock(cluster.nodes[index], errorMs);
-      return cluster.startNode(index);
-    });
-    for (const node of nodes) await until('a quorum', () => team.connect(node, team.root, 'ListChannels'));
-    if (errorsMs[0] !== errorsMs[1]) await Promise.all(nodes.map((node) => node.process.event('clock_offset')));
-  }
+  const signOn = (node, errorMs = GAP_MS) => new Browser(node, provider)
+    .logIn({ sub: 'ann', roles: ['member'], iat: inSeconds(errorMs / 1000), exp: inSeconds(errorMs / 1000 + 600) });
+
+  test('single sign-on works on both nodes if they are an hour apart', async () => {
+    await restart(team, [0, HOUR_MS]);
+    for (const node of [slow, fast]) assert.equal((await signOn(node, HOUR_MS)).status, 200);
+    assert.match((await signOn(fast, 0)).error, /clock is not confirmed/);
+  });
 
   test('a Slack URL that was dated ahead does not work when that date comes', async () => {
     const { token } = await team.call(team.root, 'CreateToken', { userId: 'bot', name: 'test' });
     const issue = async () => (await callSlack(fast, token, 'apps.connections.open')).url.replace(new URL(PUBLIC_URL).host, fast.http);
-    await restart([0, DAY_MS]);
+    await restart(team, [0, DAY_MS]);
     const issuedMs = Date.now();
     const url = await issue();
     await (await SlackSocket.at(url)).close();
     const errorMs = DAY_MS - (Date.now() - issuedMs) - 120_000; // the restart must not outlast the URL
-    await restart([errorMs, errorMs, errorMs]);
+    await restart(team, [errorMs, errorMs, errorMs]);
     await (await SlackSocket.at(await issue())).close();
     await assert.rejects(SlackSocket.at(url), /401/);
   });
 
   test('nothing is issued that would lose most of its lifetime', async () => {
-    await restart([DAY_MS, DAY_MS, DAY_MS]);
+    await restart(team, [DAY_MS, DAY_MS, DAY_MS]);
     const setEmail = { email: 'root@example.com', password: PASSWORD };
     await team.connect(slow, team.root, 'SetEmail', setEmail);
     const confirmation = { code: codeIn(await relay.next(setEmail.email), 'confirm') };
@@ -72,14 +82,13 @@ describe('two clocks', needsRelay(), () => {
       [team.root, 'BeginTotp', { password: PASSWORD }],
       [team.root, 'RenewSession', {}],
     ];
-    const signOn = (node) => new Browser(node, provider)
-      .logIn({ sub: 'ann', roles: ['member'], iat: inSeconds(GAP_MS / 1000), exp: inSeconds(GAP_MS / 1000 + 600) });
 
-    await restart([DAY_MS, GAP_MS]);
+    await restart(team, [DAY_MS, GAP_MS]);
     for (const node of [slow, fast]) {
       for (const call of calls) await assert.rejects(team.connect(node, ...call), { outcome: RETRY, message: /clocks differ/ }, call[1]);
       assert.equal(await outcomeOf(team.connect(node, {}, 'ConfirmEmail', confirmation)), RETRY);
-      assert.equal((await signOn(node)).status, 503);
+      const { status, error } = await signOn(node);
+      assert.match(`${status} ${error}`, /^503 .*clocks differ/);
       for (const ttlMs of [0, 3 * GAP_MS]) {
         const { token } = await team.connect(node, team.root, 'CreateToken', { userId: 'bot', name: 'lasting', ttlMs });
         assert.equal(await outcomeOf(team.connect(node, bearer(token), 'WhoAmI')), 'OK');
@@ -92,4 +101,26 @@ describe('two clocks', needsRelay(), () => {
     assert.match(await outcomeOf(team.connect(slow, {}, 'ConfirmEmail', confirmation)), /^PERMISSION_DENIED/);
     for (const call of calls) assert.equal(await outcomeOf(team.connect(slow, ...call)), 'OK', call[1]);
   });
+});
+
+test('two clocks against two decide nothing', async (t) => {
+  const team = await Team.create({ size: 5 });
+  t.after(() => team.destroy());
+  const [slow] = (await team.start()).cluster.nodes;
+  await restart(team, [0, GAP_MS, 0, GAP_MS]);
+  await until('its doubt about a token of an hour', async () => await outcomeOf(team.connect(slow, team.operator, 'Status')) === RETRY);
+  await assert.rejects(team.connect(slow, {}, 'Login', { userId: 'root', password: PASSWORD }), /clocks differ/);
+});
+
+test('a read replica that remembers the agreed time decides between two clocks', async (t) => {
+  const team = await Team.create();
+  t.after(() => team.destroy());
+  const voters = [...team.cluster.nodes];
+  for (const node of voters) setClock(node, 0);
+  const replica = await (await team.start()).cluster.addReadReplica();
+  for (const node of voters) setClock(node, GAP_MS);
+  await until('the later time', async () => await outcomeOf(team.connect(replica, team.operator, 'Status')) === 'UNAUTHENTICATED TOKEN_EXPIRED');
+  await restart(team, [0, GAP_MS], voters);
+  const { token } = await until('a write', () => team.connect(replica, team.root, 'CreateToken', { name: 'brief', ttlMs: HOUR_MS }));
+  assert.equal(await outcomeOf(team.connect(replica, bearer(token), 'WhoAmI')), 'OK');
 });

@@ -358,18 +358,27 @@ static void restart_with_longer_log(struct scene *scene)
     net_start_node(scene->net, scene->follower);
 }
 
-static void test_a_restarted_leader_takes_the_time_that_a_follower_remembers(void **state)
+/* The follower's clock, and the agreed time that it remembers, are `apart_ms` from the leader's. */
+static void assert_restarted_leader_dates(struct scene *scene, int64_t apart_ms, int64_t wanted_ms)
 {
-    struct scene *scene = *state;
     restart_with_longer_log(scene);
-    set_clock(scene, scene->leader, DAY_MS);
-    scene->net->nodes[scene->leader].node->clocks.agreed_ms += DAY_MS; /* an outage of a day */
+    *scene = (struct scene){scene->net, scene->follower, scene->leader, scene->third};
+    set_clock(scene, scene->follower, apart_ms);
+    scene->net->nodes[scene->follower].node->clocks.agreed_ms += apart_ms;
     net_connect(scene->net, scene->leader, scene->follower);
     net_connect(scene->net, scene->follower, scene->leader);
     net_run(scene->net, 4 * NS_PER_S);
-    assert_int_equal(net_status(scene->net, scene->follower).raft.role, RAFT_LEADER);
-    scene->leader = scene->follower;
-    assert_dated(scene, DAY_MS);
+    assert_dated(scene, wanted_ms);
+}
+
+static void test_a_restarted_leader_takes_the_time_that_a_follower_remembers(void **state)
+{
+    assert_restarted_leader_dates(*state, DAY_MS, DAY_MS);
+}
+
+static void test_a_remembered_time_before_the_newest_command_is_ignored(void **state)
+{
+    assert_restarted_leader_dates(*state, -DAY_MS, 0);
 }
 
 static void test_a_leader_with_the_slow_clock_proposes_nothing_that_has_expired(void **state)
@@ -409,6 +418,7 @@ int main(void)
         TEST(test_a_call_is_not_forwarded_before_the_leaders_clock_is_heard),
         TEST(test_of_two_clocks_after_a_restart_credentials_go_by_the_later),
         TEST(test_a_restarted_leader_takes_the_time_that_a_follower_remembers),
+        TEST(test_a_remembered_time_before_the_newest_command_is_ignored),
         TEST(test_a_leader_with_the_slow_clock_proposes_nothing_that_has_expired),
         TEST(test_an_outvoted_clock_is_no_rival_for_a_node_that_restarts),
         TEST(test_a_leader_within_the_limit_uses_its_own_clock),
