@@ -119,11 +119,15 @@ static int derive_signer(const struct steps *steps, struct ticket_signer *out)
     return rc;
 }
 
-/* True if the time by which this node dates tickets may be far ahead. */
+/* True if the time by which this node dates tickets may be far ahead. Replicas cannot tell that of
+ * a single voter, and would reject its provisional tickets. */
 static bool may_be_ahead(const struct dispatch *dispatch, uint64_t now_ms)
 {
     struct node_status node;
     node_get_status(dispatch->node, &node);
+    if (__builtin_popcount(node.raft.voters) == 1 && node.raft.replicas != 0) {
+        return false;
+    }
     return node.log_time_ms != 0 && now_ms > (uint64_t)node.log_time_ms + AHEAD_MS_MAX;
 }
 
