@@ -168,7 +168,7 @@ static const char *explain_no_quorum(const struct node_request *request)
     }
     return request->valid_until_ms != 0 && request->valid_until_ms <= cluster_time_latest_ms()
                ? "the credential may have expired while the call waited"
-               : "the nodes' clocks differ too much to date a new credential";
+               : "the nodes' clocks differ too much to issue a credential or check a code";
 }
 
 void dispatch_status_of_outcome(struct dispatch *dispatch, const struct node_request *request,

@@ -16,6 +16,8 @@
 #include <string.h>
 
 #define FALLBACK_ID "user"
+/* As lifetime_ms. Apply checks a ticket's expiry by log time, which must not be far in doubt. */
+#define TICKET_LIFETIME_MS 60000
 
 struct enrol_request {
     struct node_request request;
@@ -233,7 +235,9 @@ void enrol(struct dispatch *dispatch, struct enrolment *enrolment)
     own->request = (struct node_request){
         .kind = NODE_REQUEST_COMMAND,
         .deadline_ns = UINT64_MAX,
-        .lifetime_ms = enrolment->is_login ? lifetime_ms : 0,
+        .lifetime_ms = enrolment->ticket.size > 0 ? TICKET_LIFETIME_MS
+                       : enrolment->is_login      ? lifetime_ms
+                                                  : 0,
         .may_forward = true,
         .may_repeat = true,
         .command = own->command.data,

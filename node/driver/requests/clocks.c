@@ -108,6 +108,17 @@ static int count_agreeing(const struct node *node, const struct readings *readin
     return count;
 }
 
+/* Returns the agreed time that the member remembers, advanced to now; 0: none that is plausible.
+ * The monotonic clock of a paused machine stands still too. */
+static int64_t recall_member(const struct node *node, raft_member member)
+{
+    const struct node_clock_report *report = &node->clocks.reports[member];
+    const int64_t agreed_ms = report->agreed_ms + ms_of(node->now_ns - report->received_ns);
+    const int64_t logged_ms = node->clocks.logged_ms;
+    const bool is_plausible = agreed_ms >= logged_ms || agree(node, agreed_ms, logged_ms);
+    return is_heard(node, member) && report->agreed_ms != 0 && is_plausible ? agreed_ms : 0;
+}
+
 /* Returns the last time that a majority agreed on, advanced to now; 0: no member knows one. */
 static int64_t recall_agreed(const struct node *node)
 {
@@ -116,15 +127,10 @@ static int64_t recall_agreed(const struct node *node)
     }
     int64_t latest_ms = 0;
     for (raft_member member = 0; member < CLUSTER_MEMBERS_MAX; member++) {
-        const struct node_clock_report *report = &node->clocks.reports[member];
-        if (is_heard(node, member) && report->agreed_ms != 0) {
-            const int64_t age_ms = ms_of(node->now_ns - report->received_ns);
-            latest_ms = MAX(latest_ms, report->agreed_ms + age_ms);
-        }
+        const int64_t agreed_ms = recall_member(node, member);
+        latest_ms = MAX(latest_ms, agreed_ms);
     }
-    /* The monotonic clock of a paused machine stands still too. */
-    const int64_t logged_ms = node->clocks.logged_ms;
-    return latest_ms >= logged_ms || agree(node, latest_ms, logged_ms) ? latest_ms : 0;
+    return latest_ms;
 }
 
 /* With one node down, "the earlier of two" alone would let a clock that is years behind date
@@ -378,9 +384,10 @@ static int64_t find_latest(const struct node *node, int64_t own_ms)
     }
     RAFT_FOR_EACH (member, voters_of(node)) {
         const struct node_clock_report *report = &node->clocks.reports[member];
-        const int64_t reported_ms = report->agreed_ms != 0 ? report->agreed_ms : report->wall_ms;
+        const int64_t wall_ms = report->wall_ms + ms_of(node->now_ns - report->received_ns);
+        const int64_t agreed_ms = recall_member(node, member);
         if (is_heard(node, member)) {
-            latest_ms = MAX(latest_ms, reported_ms + ms_of(node->now_ns - report->received_ns));
+            latest_ms = MAX(latest_ms, agreed_ms != 0 ? agreed_ms : wall_ms);
         }
     }
     return latest_ms;

@@ -40,9 +40,9 @@ bool accounts_verify_own(struct work *work, const char *password,
  * or a reset link. If the account has a second factor, the command goes with the code, which may be
  * "". Its apply asks records_lacks_second_factor(). May read the store. */
 void accounts_submit_with_code(struct work *work, struct bytes user_id, const char *code);
-/* As second_factor_hash_code(), but it also takes the digits of other scripts. False: no code can
- * be checked now, and the call has been ended. */
-bool accounts_hash_code(struct work *work, struct bytes user_id, const char *code, uint8_t *out);
+/* As second_factor_hash_code(), but it also takes the digits of other scripts. It may shorten the
+ * request's lifetime_ms. */
+void accounts_hash_code(struct work *work, struct bytes user_id, const char *code, uint8_t *out);
 /* In place of work_refuse_result(), which would take a wrong code for a success. */
 bool accounts_refuse_result(struct work *work);
 

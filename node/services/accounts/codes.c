@@ -51,35 +51,22 @@ static struct bytes normalize(const char *code, char memory[TYPED_BYTES_MAX])
     return (struct bytes){memory, count};
 }
 
-/* Apply checks an app's code by log time, which may be the wrong one of two clocks. */
-static bool is_time_disputed(const struct dispatch *dispatch)
-{
-    struct node_status node;
-    node_get_status(dispatch->node, &node);
-    return cluster_time_is_unconfirmed() && node.log_time_ms != 0 &&
-           cluster_time_latest_ms() - node.log_time_ms > TOTP_STEP_MS;
-}
-
-bool accounts_hash_code(struct work *work, struct bytes user_id, const char *code, uint8_t *out)
+void accounts_hash_code(struct work *work, struct bytes user_id, const char *code, uint8_t *out)
 {
     char memory[TYPED_BYTES_MAX];
     const struct bytes typed = normalize(code, memory);
-    if (typed.size == TOTP_DIGITS && is_time_disputed(work->dispatch)) {
-        dispatch_status_of_login(AUTH_TIME_IN_DOUBT, NULL, &work->call->status);
-        dispatch_finish_work(work, NULL);
-        return false;
+    /* Apply checks an app's code by log time, which must not be in doubt by more than a step. */
+    if (typed.size == TOTP_DIGITS) {
+        work->request.lifetime_ms = UINT64_C(2) * TOTP_STEP_MS;
     }
     second_factor_hash_code(user_id, typed, out);
-    return true;
 }
 
 /* False: the call has been ended. */
 static bool add_code(struct work *work, struct bytes user_id, const char *code)
 {
     uint8_t hash[ACCOUNT_HASH_BYTES];
-    if (!accounts_hash_code(work, user_id, code, hash)) {
-        return false;
-    }
+    accounts_hash_code(work, user_id, code, hash);
     struct buf inner = work->command;
     work->command = (struct buf){0};
     second_factor_append_command(&(struct second_factor_change){.operation = SECOND_FACTOR_PROVE,

@@ -215,9 +215,7 @@ static bool confirm_prepare(struct work *work)
     uint8_t code[ACCOUNT_HASH_BYTES];
     uint8_t hashes[SECOND_FACTOR_RECOVERY_CODES][ACCOUNT_HASH_BYTES];
     struct second_factor_change change = change_of_caller(work, SECOND_FACTOR_CONFIRM);
-    if (!accounts_hash_code(work, change.user_id, request->code, code)) {
-        return false;
-    }
+    accounts_hash_code(work, change.user_id, request->code, code);
     for (size_t i = 0; i < SECOND_FACTOR_RECOVERY_CODES; i++) {
         create_recovery_code(shown->recovery_codes[i]);
         second_factor_hash_code(change.user_id, bytes_of_text(shown->recovery_codes[i]), hashes[i]);
@@ -277,9 +275,7 @@ static void remove_verified(struct work *work, struct bytes password)
         (void)work_refuse(work, COMMAND_SECOND_FACTOR_REQUIRED);
         return;
     }
-    if (!accounts_hash_code(work, change.user_id, request->code, code)) {
-        return;
-    }
+    accounts_hash_code(work, change.user_id, request->code, code);
     change.password = password;
     change.code = (struct bytes){code, sizeof(code)};
     second_factor_append_command(&change, &work->command);

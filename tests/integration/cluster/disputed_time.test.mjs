@@ -52,6 +52,28 @@ describe('two clocks', needsRelay(), () => {
     assert.match((await signOn(fast, 0)).error, /clock is not confirmed/);
   });
 
+  test('no identity is connected with a ticket that has expired by the later one', async () => {
+    await restart(team, [0, 0, 0]);
+    const { ticket } = await team.call(await team.join('nora'), 'ConnectIdentity', { password: PASSWORD });
+    await restart(team, [0, HOUR_MS]);
+    const tab = new Browser(slow, provider);
+    const claims = { sub: 'nora', roles: ['member'] };
+    const { identity } = await tab.identify(ticket, claims);
+    const { status, error } = await tab.finish(await tab.confirm(ticket, identity), claims);
+    assert.match(`${status} ${error}`, /^503 .*clocks differ/);
+  });
+
+  test('no one-time code is checked once log time has gone over to the earlier one', async () => {
+    await restart(team, [0, 0, 0]);
+    await team.call(team.root, 'CreateChannel', { channelId: 'dates-the-log' });
+    await restart(team, [-HOUR_MS, 0]);
+    const confirm = () => outcomeOf(team.connect(fast, team.root, 'ConfirmTotp', { code: '123456' }));
+    await until('a final refusal', async () => await confirm() !== RETRY);
+    setClock(slow, 0);
+    setClock(fast, HOUR_MS);
+    await until('its doubt', async () => await confirm() === RETRY);
+  });
+
   test('a Slack URL that was dated ahead does not work when that date comes', async () => {
     const { token } = await team.call(team.root, 'CreateToken', { userId: 'bot', name: 'test' });
     const issue = async () => (await callSlack(fast, token, 'apps.connections.open')).url.replace(new URL(PUBLIC_URL).host, fast.http);
@@ -123,4 +145,20 @@ test('a read replica that remembers the agreed time decides between two clocks',
   await restart(team, [0, GAP_MS], voters);
   const { token } = await until('a write', () => team.connect(replica, team.root, 'CreateToken', { name: 'brief', ttlMs: HOUR_MS }));
   assert.equal(await outcomeOf(team.connect(replica, bearer(token), 'WhoAmI')), 'OK');
+});
+
+test('a read replica accepts the Slack URL of a single voter that was paused', async (t) => {
+  const team = await Team.create({ size: 1, extra: 'slack: {enabled: true}' });
+  t.after(() => team.destroy());
+  const [voter] = team.cluster.nodes;
+  setClock(voter, 0);
+  const replica = await (await team.start()).cluster.addReadReplica();
+  await team.call(team.root, 'CreateBot', { userId: 'bot', roles: ['member'] });
+  const { token } = await team.call(team.root, 'CreateToken', { userId: 'bot', name: 'test' });
+  await team.cluster.kill(replica.index);
+  for (const node of [voter, replica]) setClock(node, DAY_MS);
+  await voter.process.event('clock_jumped');
+  await team.cluster.ready(team.cluster.startNode(replica.index));
+  const { url } = await callSlack(voter, token, 'apps.connections.open');
+  await (await SlackSocket.at(url.replace(voter.http, replica.http))).close();
 });

@@ -6,6 +6,7 @@ import { Team, bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
 import { DAY_MS, HOUR_MS, YEAR_MS, setClock } from '../lib/clock.mjs';
 import { until } from '../lib/cluster.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
+import { metric } from '../lib/prometheus.mjs';
 import { callSlack } from '../lib/slack.mjs';
 import { SlackSocket } from '../lib/slack_socket.mjs';
 import { inSeconds } from '../lib/tokens.mjs';
@@ -92,6 +93,7 @@ test('resumed at the time of its last stop, it accepts nothing that has expired 
   const waiting = [write(), outcomeOf(team.grpc(wrong, team.operator, 'ListChannels'))];
   const register = () => outcomeOf(team.connect(wrong, {}, 'Register', { code, userId: 'bob', password: PASSWORD }));
   waiting.push(register());
+  await until('the calls to wait', async () => await metric(wrong, 'raftogram_requests_pending', team.operator) >= waiting.length);
   for (const node of [second, third]) setClock(node, DAY_MS);
   cluster.startNode(second.index);
   assert.deepEqual(await Promise.all(waiting), [RETRY, RETRY, RETRY]);

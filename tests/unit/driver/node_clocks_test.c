@@ -309,6 +309,16 @@ static void test_a_waiting_call_is_checked_by_the_leaders_clock(void **state)
     assert_waiting_calls_are_checked(*state, false);
 }
 
+static void test_a_leader_that_was_paused_counts_with_its_corrected_clock(void **state)
+{
+    struct scene *scene = *state;
+    resume_behind(scene);
+    net_isolate(scene->net, scene->third);
+    net_run(scene->net, 3 * NS_PER_S);
+    scene->net->nodes[scene->leader].node->clocks.agreed_ms -= 2 * DAY_MS;
+    assert_waiting_calls_are_checked(scene, false);
+}
+
 static void test_a_call_is_not_forwarded_before_the_leaders_clock_is_heard(void **state)
 {
     struct scene *scene = *state;
@@ -415,6 +425,7 @@ int main(void)
         TEST(test_without_agreement_a_restarted_node_takes_only_a_later_time),
         TEST(test_a_clock_that_was_stopped_with_its_node_yields_to_new_commands),
         TEST(test_a_waiting_call_is_checked_by_the_leaders_clock),
+        TEST(test_a_leader_that_was_paused_counts_with_its_corrected_clock),
         TEST(test_a_call_is_not_forwarded_before_the_leaders_clock_is_heard),
         TEST(test_of_two_clocks_after_a_restart_credentials_go_by_the_later),
         TEST(test_a_restarted_leader_takes_the_time_that_a_follower_remembers),
