@@ -4,7 +4,11 @@
 #include "base/log.h"
 #include "driver/node_internal.h"
 
+#include <sys/param.h>
+
 #define REPLICA_LAG_MAX 4096 /* entries */
+#define CUT_PARTS 16
+#define CUT_BYTES_MIN (4u << 20)
 
 static raft_index lower(raft_index a, raft_index b)
 {
@@ -94,6 +98,13 @@ static raft_index held_back(const struct node *node, raft_index target)
 static raft_index end_of_slice(const struct node *node)
 {
     return wal_index_of_oldest(node->wal, NODE_CUT_BYTES_MAX);
+}
+
+/* While nothing presses, the slices are small, so that commits get their turns in between. */
+static raft_index end_of_small_slice(const struct node *node)
+{
+    const uint64_t bytes = MAX(wal_bytes(node->wal) / CUT_PARTS, CUT_BYTES_MIN);
+    return wal_index_of_oldest(node->wal, MIN(bytes, NODE_CUT_BYTES_MAX));
 }
 
 static void compact(struct node *node, raft_index target)
@@ -235,13 +246,15 @@ void node_compact(struct node *node)
         if (!is_quick && !node->compaction.is_overdue) {
             return; /* a later turn need not wait for the disk */
         }
+        const bool is_pressing = node->compaction.is_overdue;
         node->compaction.is_overdue = false;
         node_save_now(node); /* no part of the log is cut while it is written */
         if (node->fatal[0] != '\0') {
             return;
         }
-        is_whole = is_whole && target <= end_of_slice(node);
-        compact(node, target);
+        const raft_index end = is_pressing ? end_of_slice(node) : end_of_small_slice(node);
+        is_whole = is_whole && target <= end;
+        compact(node, lower(target, end));
     }
     if (is_whole) {
         node->compaction.at_bytes = wal_bytes(node->wal) + NODE_COMPACT_BYTES;
