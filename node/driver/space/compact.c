@@ -198,16 +198,16 @@ void node_cut_through(struct node *node, raft_index index, bool spares_followers
     }
 }
 
-/* Returns how many entries are kept behind the last one. Entries of many messages are large: then
- * only as many as fill half of what the log may have. */
-static raft_index trailing_entries(const struct node *node)
+/* Returns how many entries may be kept behind the last one. Entries of many messages are large:
+ * then only as many as fill half of what the log may have. */
+static raft_index find_trailing_max(const struct node *node)
 {
     uint64_t bytes = wal_bytes(node->wal);
     if (bytes <= NODE_LOG_BYTES_MAX) {
-        return node->options.trailing_logs;
+        return UINT64_MAX;
     }
     uint64_t count = wal_last_index(node->wal) + 1 - wal_first_index(node->wal);
-    return lower(node->options.trailing_logs, count * (NODE_LOG_BYTES_MAX / 2) / bytes);
+    return count * (NODE_LOG_BYTES_MAX / 2) / bytes;
 }
 
 void node_compact(struct node *node)
@@ -220,6 +220,7 @@ void node_compact(struct node *node)
         node->compaction.at_bytes = wal_bytes(node->wal) + NODE_COMPACT_BYTES;
         node->compaction.at_ns = node->now_ns + node->options.snapshot_interval_ns;
         hold_for_followers(node);
+        node->compaction.trailing_max = find_trailing_max(node);
         node->compaction.is_flush_asked = false;
         node->compaction.is_overdue = node->compaction.is_due;
         node->compaction.is_due =
@@ -229,7 +230,7 @@ void node_compact(struct node *node)
     if (!node->compaction.is_due) {
         return;
     }
-    raft_index trailing = trailing_entries(node);
+    raft_index trailing = lower(node->options.trailing_logs, node->compaction.trailing_max);
     raft_index target = node->applied_index > trailing ? node->applied_index - trailing : 0;
     raft_index durable = chat_durable_applied(node->chat);
     if (durable < target && node->options.flush_store != NULL && !node->compaction.is_flush_asked) {

@@ -22,9 +22,10 @@ struct log_hold {
 };
 
 struct node_compaction {
-    uint64_t at_ns;        /* time of the next check, */
-    uint64_t at_bytes;     /* or size of the log at which it is made earlier */
-    raft_index last_index; /* applied_index at the last compaction */
+    uint64_t at_ns;          /* time of the next check, */
+    uint64_t at_bytes;       /* or size of the log at which it is made earlier */
+    raft_index last_index;   /* applied_index at the last compaction */
+    raft_index trailing_max; /* entries; as of the last check, so that it holds for all slices */
     bool is_due;
     bool is_overdue; /* it was due at the check before the last one already */
     bool is_flush_asked;
