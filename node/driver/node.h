@@ -133,8 +133,8 @@ struct node_request {
     /* COMMAND, READ: when the caller's credential expires; 0: never. If the other nodes' clocks
      * show that it has, the outcome is NODE_NO_QUORUM. */
     int64_t valid_until_ms;
-    /* COMMAND, READ: that of a credential which the call issues; 0: none, or for ever. If log time
-     * may be behind by over half of it, the outcome is NODE_NO_QUORUM. */
+    /* COMMAND, READ: that of a credential which the call issues, or which apply checks; 0: none, or
+     * for ever. If log time may be behind by over half of it, the outcome is NODE_NO_QUORUM. */
     uint64_t lifetime_ms;
     bool may_forward;    /* COMMAND: a follower sends it to the leader */
     bool may_repeat;     /* COMMAND: it may be sent again if its response is lost (stranded.h) */

@@ -17,6 +17,8 @@
 
 #define TYPED_BYTES_MAX 256  /* the rest of a code is ignored */
 #define EXPIRED_STEPS_MAX 20 /* so far back a code is recognized as expired */
+/* Apply checks an app's code by log time, which must not be in doubt by more than a step. */
+#define CODE_LIFETIME_MS (UINT64_C(2) * TOTP_STEP_MS)
 
 static_assert(SECOND_FACTOR_FAILURES_FREE == ATTEMPTS_FREE &&
                   SECOND_FACTOR_BLOCK_MIN_MS * NS_PER_MS == ATTEMPTS_LOCK_MIN_NS &&
@@ -55,9 +57,9 @@ void accounts_hash_code(struct work *work, struct bytes user_id, const char *cod
 {
     char memory[TYPED_BYTES_MAX];
     const struct bytes typed = normalize(code, memory);
-    /* Apply checks an app's code by log time, which must not be in doubt by more than a step. */
-    if (typed.size == TOTP_DIGITS) {
-        work->request.lifetime_ms = UINT64_C(2) * TOTP_STEP_MS;
+    uint64_t *lifetime_ms = &work->request.lifetime_ms;
+    if (typed.size == TOTP_DIGITS && (*lifetime_ms == 0 || *lifetime_ms > CODE_LIFETIME_MS)) {
+        *lifetime_ms = CODE_LIFETIME_MS;
     }
     second_factor_hash_code(user_id, typed, out);
 }

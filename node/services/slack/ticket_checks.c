@@ -125,7 +125,8 @@ static bool may_be_ahead(const struct dispatch *dispatch, uint64_t now_ms)
 {
     struct node_status node;
     node_get_status(dispatch->node, &node);
-    if (__builtin_popcount(node.raft.voters) == 1 && node.raft.replicas != 0) {
+    if (__builtin_popcount(node.raft.voters) == 1 && node.raft.replicas != 0 &&
+        !node.raft.is_learner) {
         return false;
     }
     return node.log_time_ms != 0 && now_ms > (uint64_t)node.log_time_ms + AHEAD_MS_MAX;

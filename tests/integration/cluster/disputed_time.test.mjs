@@ -147,7 +147,7 @@ test('a read replica that remembers the agreed time decides between two clocks',
   assert.equal(await outcomeOf(team.connect(replica, bearer(token), 'WhoAmI')), 'OK');
 });
 
-test('a read replica accepts the Slack URL of a single voter that was paused', async (t) => {
+test('with a single voter, Slack URLs go by its clock, also after it was paused', async (t) => {
   const team = await Team.create({ size: 1, extra: 'slack: {enabled: true}' });
   t.after(() => team.destroy());
   const [voter] = team.cluster.nodes;
@@ -155,10 +155,18 @@ test('a read replica accepts the Slack URL of a single voter that was paused', a
   const replica = await (await team.start()).cluster.addReadReplica();
   await team.call(team.root, 'CreateBot', { userId: 'bot', roles: ['member'] });
   const { token } = await team.call(team.root, 'CreateToken', { userId: 'bot', name: 'test' });
-  await team.cluster.kill(replica.index);
-  for (const node of [voter, replica]) setClock(node, DAY_MS);
+  const issue = async (node) => (await callSlack(node, token, 'apps.connections.open')).url.replace(voter.http, replica.http);
+  async function restartReplica() {
+    await team.cluster.kill(replica.index);
+    setClock(replica, DAY_MS);
+    await team.cluster.ready(team.cluster.startNode(replica.index));
+  }
+  await restartReplica();
+  await replica.process.event('clock_offset');
+  const early = await issue(replica);
+  setClock(voter, DAY_MS);
   await voter.process.event('clock_jumped');
-  await team.cluster.ready(team.cluster.startNode(replica.index));
-  const { url } = await callSlack(voter, token, 'apps.connections.open');
-  await (await SlackSocket.at(url.replace(voter.http, replica.http))).close();
+  await restartReplica();
+  await (await SlackSocket.at(await issue(voter))).close();
+  await assert.rejects(SlackSocket.at(early), /401/);
 });
