@@ -287,6 +287,7 @@ struct irc_handshake {
     bool has_nick;
     bool has_user;
     bool is_in_sasl;
+    bool may_retry_login; /* the last SASL login has failed for a reason that may pass */
     unsigned failed_logins;
     struct buf sasl;   /* the pieces of AUTHENTICATE */
     size_t sasl_bytes; /* taken from the budget for them */

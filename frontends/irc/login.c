@@ -107,7 +107,12 @@ static void on_pass_checked(struct irc_request *request)
         request->resume(request);
         return;
     }
-    const char *reason = client_has_reason(status, "TOKEN_MISSING")
+    const bool is_missing = client_has_reason(status, "TOKEN_MISSING");
+    if (is_missing && client->handshake->may_retry_login) {
+        irc_close(client, "The login could not be checked: try again later");
+        return;
+    }
+    const char *reason = is_missing
                              ? "This server needs a login: use SASL PLAIN, or PASS user:password"
                              : status->message;
     /* After 464 a client does not try again. */
@@ -156,6 +161,7 @@ static void on_sasl_checked(struct irc_request *request)
 {
     struct irc_client *client = request->client;
     if (!take_subject(client)) {
+        client->handshake->may_retry_login = request->call.status.code != DISPATCH_UNAUTHENTICATED;
         fail_sasl(request, 904, request->call.status.message);
         return;
     }
