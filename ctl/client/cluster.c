@@ -867,6 +867,7 @@ int cluster_report_failures(struct cluster *cluster, const struct node_answer *a
 {
     size_t wrong_ports = 0;
     size_t refusals = 0;
+    bool has_response = false;
     fflush(stdout);
     for (size_t i = 0; i < count; i++) {
         const struct answer *answer = &answers[i].answer;
@@ -874,6 +875,7 @@ int cluster_report_failures(struct cluster *cluster, const struct node_answer *a
             cluster_note_error(cluster, answer);
         }
         wrong_ports += answer->is_wrong_port;
+        has_response = has_response || answer->reason[0] != '\0';
         refusals += answer_is_of_caller(answer) || answer->is_token_withheld;
         complain("%s%s %s", answers[i].address, answer->is_wrong_port ? "" : ":", answer->message);
     }
@@ -883,7 +885,7 @@ int cluster_report_failures(struct cluster *cluster, const struct node_answer *a
     if (refusals > 0) {
         return EXIT_REFUSED;
     }
-    complain("the cluster is unavailable: no node answers");
+    complain("the cluster is unavailable%s", has_response ? "" : ": no node answers");
     return EXIT_UNAVAILABLE;
 }
 

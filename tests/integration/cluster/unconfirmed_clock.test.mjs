@@ -1,10 +1,13 @@
 // A node that has started with a wrong clock, before a majority has agreed on the time.
 // Long: it restarts a cluster for each case.
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import { Team, bearer, callOn, outcomeOf } from '../lib/accounts.mjs';
 import { DAY_MS, HOUR_MS, YEAR_MS, setClock } from '../lib/clock.mjs';
 import { until } from '../lib/cluster.mjs';
+import { ctl } from '../lib/ctl.mjs';
+import { IrcClient } from '../lib/irc.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
 import { metric } from '../lib/prometheus.mjs';
 import { callSlack } from '../lib/slack.mjs';
@@ -17,7 +20,7 @@ const RETRY = 'UNAVAILABLE NO_QUORUM';
 let team, cluster, wrong, second, third;
 
 before(async () => {
-  team = await (await Team.create({ extra: 'slack: {enabled: true}' })).start();
+  team = await (await Team.create({ irc: true, extra: 'slack: {enabled: true}' })).start();
   ({ cluster } = team);
   [wrong, second, third] = cluster.nodes;
 });
@@ -62,6 +65,17 @@ test('far ahead, it ends no token, invite or WebSocket while the third node is d
   assert.equal(await ask(team.operator), RETRY);
   const register = () => outcomeOf(team.connect(wrong, {}, 'Register', { code, userId: 'ann', password: PASSWORD }));
   assert.equal(await register(), RETRY);
+
+  const token = team.root.authorization.replace('Bearer ', '');
+  const path = `${wrong.configPath}.token`;
+  writeFileSync(path, token, { mode: 0o600 });
+  const { stderr } = await ctl(['status', '-addr', wrong.grpc, '-token-file', path], { code: 3 });
+  assert.match(stderr, /confirmed the clock.*\n.*the cluster is unavailable\n$/);
+  const irc = new IrcClient(wrong.irc);
+  await irc.requestCaps(['sasl']);
+  assert.equal((await irc.authenticate('root', token)).command, '904');
+  irc.send('NICK root', 'USER u 0 * :u', 'CAP END');
+  assert.match((await irc.next(['464', 'ERROR'])).raw, /^ERROR .*try again later/);
 
   const lasting = dated(YEAR_MS / 1000, YEAR_MS / 1000 + 600);
   const ws = await WsClient.open(wrong.http);
