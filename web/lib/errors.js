@@ -81,6 +81,12 @@ const CODE_IN_TEXT = /[A-Z]{2,}_[A-Z]{2,}|\b(?:UNAVAILABLE|UNAUTHENTICATED|UNIMP
 export const isTooOld = ({ reason, code }) => reason === 'MEMBER_TOO_OLD' || code === 12 || code === -32601;
 
 /**
+ * Whether a NO_QUORUM is due to the nodes' clocks. Only its message tells.
+ * @param {{reason?: string, message?: string}} error
+ */
+export const isOfClocks = ({ reason, message = '' }) => reason === 'NO_QUORUM' && message.includes('clocks differ'); // not translated: the node's message
+
+/**
  * For the calls of a channel's managers, whose refusal a creator would not expect.
  * @param {{reason?: string}} error
  * @returns {never}
@@ -102,6 +108,7 @@ export const withNodeMessage = (summary, message) => sentences(language !== 'en'
  * @param {{reason?: string, code?: number, message?: string}} error
  */
 export function explain({ reason = '', code, message = '' }) {
+  if (isOfClocks({ reason, message })) return t('The servers’ clocks differ. Try again later, or tell an admin.');
   if (Object.hasOwn(BY_REASON, reason)) return BY_REASON[reason];
   if (message.includes('send_unix_ms')) return t('Its time has passed.');
   const summary = BY_CODE[code ?? 0] ?? t('Something went wrong.');

@@ -1,6 +1,6 @@
 // Building blocks for the forms of accounts: fields, submission with error reporting, and secrets to copy.
 import { make, setText } from './dom.js';
-import { explain, withNodeMessage } from './errors.js';
+import { explain, isOfClocks, withNodeMessage } from './errors.js';
 import { t, tn } from '../languages/translate.js';
 
 /** @typedef {Node | string | null} Child */
@@ -28,6 +28,7 @@ const PROBLEMS = {
 
 /** @param {any} error */
 export function describe(error) {
+  if (isOfClocks(error)) return explain(error);
   return PROBLEMS[error.reason] ?? (error.reason === 'MAIL_FAILED' && error.message ? withNodeMessage(t('The mail was not sent.'), error.message) : explain(error));
 }
 

@@ -3,6 +3,7 @@
 import { Status } from '../raftogram.js';
 import { DEFER_MS, isUnreachable } from '../store/actions.js';
 import { session, tab } from '../store/state.js';
+import { isOfClocks } from './errors.js';
 import { CALL_OPTIONS } from './forms.js';
 import { t } from '../languages/translate.js';
 
@@ -96,7 +97,7 @@ export async function held(method, attempt, warning) {
       notice.end();
       return result;
     } catch (/** @type {any} */ error) {
-      if (controller.signal.aborted || !isUnreachable(error) || (error.outcomeUnknown && !isOfBot)) {
+      if (controller.signal.aborted || !isUnreachable(error) || isOfClocks(error) || (error.outcomeUnknown && !isOfBot)) {
         notice.end(error);
         throw error;
       }
