@@ -4,11 +4,9 @@
 #include "base/log.h"
 #include "driver/node_internal.h"
 
-#include <sys/param.h>
-
 #define REPLICA_LAG_MAX 4096 /* entries */
-#define CUT_PARTS 16
-#define CUT_BYTES_MIN (4u << 20)
+/* Of a slice while nothing presses, so that commits get their turns in between. */
+#define SMALL_CUT_BYTES (4u << 20)
 
 static raft_index lower(raft_index a, raft_index b)
 {
@@ -98,13 +96,6 @@ static raft_index held_back(const struct node *node, raft_index target)
 static raft_index end_of_slice(const struct node *node)
 {
     return wal_index_of_oldest(node->wal, NODE_CUT_BYTES_MAX);
-}
-
-/* While nothing presses, the slices are small, so that commits get their turns in between. */
-static raft_index end_of_small_slice(const struct node *node)
-{
-    const uint64_t bytes = MAX(wal_bytes(node->wal) / CUT_PARTS, CUT_BYTES_MIN);
-    return wal_index_of_oldest(node->wal, MIN(bytes, NODE_CUT_BYTES_MAX));
 }
 
 static void compact(struct node *node, raft_index target)
@@ -247,13 +238,13 @@ void node_compact(struct node *node)
         if (!is_quick && !node->compaction.is_overdue) {
             return; /* a later turn need not wait for the disk */
         }
-        const bool is_pressing = node->compaction.is_overdue;
+        const uint64_t bytes = node->compaction.is_overdue ? NODE_CUT_BYTES_MAX : SMALL_CUT_BYTES;
         node->compaction.is_overdue = false;
         node_save_now(node); /* no part of the log is cut while it is written */
         if (node->fatal[0] != '\0') {
             return;
         }
-        const raft_index end = is_pressing ? end_of_slice(node) : end_of_small_slice(node);
+        const raft_index end = wal_index_of_oldest(node->wal, bytes);
         is_whole = is_whole && target <= end;
         compact(node, lower(target, end));
     }

@@ -12,6 +12,7 @@ import { Browser, PUBLIC_URL } from '../lib/sign_on.mjs';
 import { callSlack } from '../lib/slack.mjs';
 import { SlackSocket } from '../lib/slack_socket.mjs';
 import { inSeconds } from '../lib/tokens.mjs';
+import { enableTotp, totp } from '../lib/totp.mjs';
 
 const RETRY = 'UNAVAILABLE NO_QUORUM';
 const GAP_MS = 20 * DAY_MS; // a session lasts 30
@@ -123,6 +124,19 @@ describe('two clocks', needsRelay(), () => {
     assert.match(await outcomeOf(team.connect(slow, {}, 'ConfirmEmail', confirmation)), /^PERMISSION_DENIED/);
     for (const call of calls) assert.equal(await outcomeOf(team.connect(slow, ...call)), 'OK', call[1]);
   });
+});
+
+test('a one-time code does not excuse a session that would lose most of its lifetime', async (t) => {
+  const team = await Team.create({ accounts: ', session_lifetime: 40s' });
+  t.after(() => team.destroy());
+  const { cluster } = await team.start();
+  const { secret } = await enableTotp((method, request) => team.call(team.root, method, request));
+  await Promise.all(cluster.nodes.map(({ index }) => cluster.kill(index)));
+  setClock(cluster.nodes[1], 27_000);
+  const [slow] = [0, 1].map((index) => cluster.startNode(index));
+  await slow.process.event('clock_offset');
+  await until('a quorum', () => team.connect(slow, team.operator, 'ListChannels'));
+  await assert.rejects(team.connect(slow, {}, 'Login', { userId: 'root', password: PASSWORD, secondFactor: totp(secret, 1) }), /clocks differ/);
 });
 
 test('two clocks against two decide nothing', async (t) => {
