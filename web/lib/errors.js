@@ -84,7 +84,7 @@ export const isTooOld = ({ reason, code }) => reason === 'MEMBER_TOO_OLD' || cod
  * Whether a NO_QUORUM is due to the nodes' clocks. Only its message tells.
  * @param {{reason?: string, message?: string}} error
  */
-export const isOfClocks = ({ reason, message = '' }) => reason === 'NO_QUORUM' && message.includes('clocks differ'); // not translated: the node's message
+export const isOfClocks = ({ reason, message = '' }) => reason === 'NO_QUORUM' && /clocks differ|confirmed the clock|cannot tell yet/.test(message);
 
 /**
  * For the calls of a channel's managers, whose refusal a creator would not expect.

@@ -1,5 +1,6 @@
 // Mails many invites through a relay that may throttle or be slow. ctl/mail/invite_run.c follows the same rules.
 import { addressKey } from './address_list.js';
+import { explain, isOfClocks } from '../lib/errors.js';
 import { t, tn } from '../languages/translate.js';
 
 /** @typedef {import('../raftogram.js').Client} Client */
@@ -159,6 +160,8 @@ export class InviteRun {
     const isLost = UNANSWERED.includes(error.data?.status) && !['MAIL_FAILED', 'MEMBER_TOO_OLD'].includes(error.reason);
     if (error.data?.retryAfterS) {
       this.#defer(task, error);
+    } else if (isOfClocks(error)) {
+      this.#whyStopped = explain(error);
     } else if (isLost || (isUnknown && error.message.includes('still sending'))) {
       task.losses += 1;
       task.isResponseLost = isLost; // the node may have died before it sent the mail
