@@ -80,8 +80,12 @@ ${auth}`;
     return this.clients.get(node);
   }
 
-  // Calls the leader, and again while there is none.
-  call(headers, method, request = {}) { return this.grpc(this.cluster.knownLeader, headers, method, request, { isSteady: true }); }
+  // Calls the leader, and again while there is none. If that node has been stopped, another one forwards the call.
+  call(headers, method, request = {}) {
+    const { knownLeader, running } = this.cluster;
+    const node = knownLeader.process.isRunning ? knownLeader : running[0] ?? knownLeader;
+    return this.grpc(node, headers, method, request, { isSteady: true });
+  }
 
   grpc(node, headers, method, request = {}, { isSteady = false } = {}) {
     const client = isSteady ? this.cluster.client(node) : this.client(node);
