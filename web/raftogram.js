@@ -721,7 +721,9 @@ export class Client {
         tried.isInDoubt ||= mayHaveRun(call, error);
         const { backoffMinMs, repeatMaxMs, random } = this.#options;
         const pauseMs = jitteredBackoff(attempt, backoffMinMs, repeatMaxMs, random);
-        const isLate = now() + pauseMs >= deadline;
+        // An attempt that the deadline cuts off would turn a node's refusal into an unknown outcome.
+        const neededMs = error instanceof RpcError ? Math.min(repeatMaxMs, 2 * (now() - call.sentAt)) : 0;
+        const isLate = now() + pauseMs + neededMs >= deadline;
         const isLeft = isMovable && error.code === Status.DATA_LOSS; // see #answered
         const isRepeated = isLeft || (retry && isWorthRepeating(error, repeatable));
         if (isLate || !isRepeated) throw error;
@@ -1000,7 +1002,7 @@ export class Client {
     this.#tokensTried = 0;
   }
 
-  #lost({ avoid, reason }) {
+  #lost({ avoid, error }) {
     if (this.#state === 'closed') return;
     this.#resetBackoffIfStable();
     const wasOpen = this.#openedAt > 0;
@@ -1018,7 +1020,7 @@ export class Client {
       ? backoffMinMs * random() : jitteredBackoff(round, backoffMinMs, backoffMaxMs, random);
     this.#attempt += 1;
     this.#retryTimer = setTimeout(() => this.#open(), retryInMs);
-    this.#setState('waiting', { retryInMs, ...(reason && { reason }) });
+    this.#setState('waiting', { retryInMs, ...(error && { error }), ...(error?.reason && { reason: error.reason }) });
   }
 
   // After a page was suspended, this timer is due before the frames that arrived meanwhile. A late
@@ -1158,7 +1160,8 @@ export class Client {
       this.#rejections += 1;
       this.#askForToken(error.data?.reason ?? 'TOKEN_INVALID', { rejectedToken, why: error.message });
     } else {
-      this.#lost({ avoid: true, reason: error.data?.reason });
+      this.#failure = `: ${error.message}`;
+      this.#lost({ avoid: true, error: new RpcError(error.message ?? 'error', error) });
     }
   }
 

@@ -35,6 +35,7 @@ void ws_append_error_data(struct buf *out, const struct dispatch_status *status)
         buf_printf(out, ",\"channelId\":\"%s\"", status->moved_to);
     }
     buf_append_text(out, status->is_unclaimed ? ",\"unclaimed\":\"true\"" : "");
+    buf_append_text(out, status->clocks_differ ? ",\"clocksDiffer\":\"true\"" : "");
     if (status->code == DISPATCH_UNAVAILABLE && status->retry_after_s > 0) {
         buf_printf(out, ",\"retryAfterS\":\"%u\"", (unsigned)status->retry_after_s);
     }

@@ -12,6 +12,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#define CHECK_CREDENTIAL "check a credential"
+
 const char *dispatch_code_name(int code)
 {
     switch (code) {
@@ -140,6 +142,10 @@ void dispatch_status_encode(const struct dispatch_status *status, struct buf *ou
     if (status->is_unclaimed) {
         add_text(&metadata, unclaimed_key, "true");
     }
+    char clocks_key[] = "clocks_differ";
+    if (status->clocks_differ) {
+        add_text(&metadata, clocks_key, "true");
+    }
     char retry_key[] = "retry_after_s";
     if (status->code == DISPATCH_UNAVAILABLE && status->retry_after_s > 0) {
         add_metadata(&metadata, retry_key, status->retry_after_s);
@@ -161,14 +167,47 @@ void dispatch_status_encode(const struct dispatch_status *status, struct buf *ou
     buf_finish(&texts[1]);
 }
 
-static const char *explain_no_quorum(const struct node_request *request)
+/* Sets NO_QUORUM for what cannot be done before the time is known. A node that hears nobody has no
+ * reason to blame the clocks. */
+static void set_time_in_doubt(const struct dispatch *dispatch, const char *what, bool is_disputed,
+                              struct dispatch_status *status)
 {
-    if (!request->is_time_in_doubt) {
-        return "no leader is known that a quorum confirms";
+    struct node_status node;
+    node_get_status(dispatch->node, &node);
+    if (!is_disputed && node.wrong_clocks == 0) {
+        dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
+                            "no majority has confirmed the clock of this node, so it cannot %s: "
+                            "try again",
+                            what);
+        return;
     }
-    return request->valid_until_ms != 0 && request->valid_until_ms <= cluster_time_latest_ms()
-               ? "the credential may have expired while the call waited"
-               : "the nodes' clocks differ too much to issue a credential or check a code";
+    const raft_member other =
+        node.wrong_clocks != 0 ? __builtin_ctz(node.wrong_clocks) : RAFT_NO_MEMBER;
+    const char *other_id = dispatch_member_record(dispatch, other)->node_id;
+    dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
+                        "the clocks differ between %s and %s, so this node cannot %s: try again",
+                        node.who[dispatch->options.self]->node_id,
+                        other_id[0] != '\0' ? other_id : "another node", what);
+    status->clocks_differ = true;
+}
+
+static void set_no_quorum(const struct dispatch *dispatch, const struct node_request *request,
+                          struct dispatch_status *status)
+{
+    const int64_t until_ms = request->valid_until_ms != 0 ? request->valid_until_ms : INT64_MAX;
+    if (!request->is_time_in_doubt) {
+        dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
+                            "no leader is known that a quorum confirms: try again");
+    } else if (until_ms <= cluster_time_ms()) {
+        dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
+                            "the credential may have expired while the call waited: try again");
+    } else {
+        set_time_in_doubt(dispatch,
+                          until_ms <= cluster_time_latest_ms()
+                              ? CHECK_CREDENTIAL
+                              : "issue a credential or check a code",
+                          true, status);
+    }
 }
 
 void dispatch_status_of_outcome(struct dispatch *dispatch, const struct node_request *request,
@@ -187,8 +226,7 @@ void dispatch_status_of_outcome(struct dispatch *dispatch, const struct node_req
         break;
     }
     case NODE_NO_QUORUM:
-        dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM", "%s: try again",
-                            explain_no_quorum(request));
+        set_no_quorum(dispatch, request, status);
         break;
     case NODE_STANDS_STILL:
         dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
@@ -321,8 +359,8 @@ void dispatch_status_of_trim(const struct channel_info *channel, struct dispatch
     status->last_sequence = channel->last_sequence;
 }
 
-void dispatch_status_of_login(enum auth_result result, const char *reason,
-                              struct dispatch_status *status)
+void dispatch_status_of_login(const struct dispatch *dispatch, enum auth_result result,
+                              const char *reason, struct dispatch_status *status)
 {
     /* Clients discard a token that is called expired or invalid. */
     if (cluster_time_is_pending() &&
@@ -338,8 +376,7 @@ void dispatch_status_of_login(enum auth_result result, const char *reason,
         dispatch_status_of_error(ERR_NOMEM, status);
         return;
     case AUTH_TIME_IN_DOUBT:
-        dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
-                            "no other node has confirmed the clock of this one: try again");
+        set_time_in_doubt(dispatch, CHECK_CREDENTIAL, cluster_time_rival_ms() != 0, status);
         return;
     case AUTH_TOKEN_MISSING:
         text = "this node wants to know who calls: send a token";

@@ -285,7 +285,8 @@ struct dispatch_status {
     uint64_t last_sequence;
     /* With CHANNEL_MOVED: the channel's new id, for the metadata. Otherwise empty. */
     char moved_to[40];
-    bool is_unclaimed; /* with USER_EXISTS: the account waits for its person, for the metadata */
+    bool is_unclaimed;  /* with USER_EXISTS: the account waits for its person, for the metadata */
+    bool clocks_differ; /* with NO_QUORUM: that is its cause, for the metadata */
 };
 
 /* Sets a status that a frontend decided on, such as INVALID_FIELD for a body that does not decode.

@@ -316,8 +316,8 @@ void dispatch_status_of_error(int error, struct dispatch_status *status);
 /* Sets CURSOR_TRIMMED, with what the reader can see of the channel. */
 void dispatch_status_of_trim(const struct channel_info *channel, struct dispatch_status *status);
 /* Sets the status of a credential that was refused, or is missing. `reason` may be NULL. */
-void dispatch_status_of_login(enum auth_result result, const char *reason,
-                              struct dispatch_status *status);
+void dispatch_status_of_login(const struct dispatch *dispatch, enum auth_result result,
+                              const char *reason, struct dispatch_status *status);
 
 /* ---- parts of responses ---- */
 

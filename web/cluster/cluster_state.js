@@ -1,7 +1,8 @@
 // The state of the cluster that the page shows. While the client tries one node after the other,
 // its own state changes every second. So a state is shown only after it has lasted for a while:
-// 'good', 'quorum' (nodes answer, but have no quorum), 'lost' (no node answers) or 'login' (a node
-// answers, and wants a token).
+// 'good', 'quorum' (nodes answer, but have no quorum), 'lost' (no node answers, or accepts the
+// session for now) or 'login' (a node answers, and wants a token).
+import { explain } from '../lib/errors.js';
 import { outage } from '../lib/outage.js';
 import { tab } from '../store/state.js';
 import { t } from '../languages/translate.js';
@@ -15,6 +16,7 @@ export class ClusterState {
   #timer = null;
   #awaited = ''; // the state that the timer is for
   #failures = Infinity; // connections that ended or failed since a node reported no quorum
+  #refusal = { text: '', failures: 0 }; // why a node last turned the session away, and the failures since
   #isRejected = false; // why the client waits for a token
   #isLoggingIn = false;
   #isFirstAttempt = true;
@@ -22,9 +24,11 @@ export class ClusterState {
 
   constructor({ client }) {
     this.#client = client;
-    client.on('state', ({ state, reason }) => {
+    client.on('state', ({ state, reason, error }) => {
       // A node without a quorum cannot check a session, so the client never gets as far as `leader`.
       if (state === 'waiting') this.#failures = reason && !client.hello.hasQuorum ? 1 : this.#failures + 1;
+      if (error) this.#refusal = { text: explain(error), failures: 0 };
+      else if (state !== 'connecting') this.#refusal.failures += state === 'waiting' ? 1 : Infinity;
       if (state !== 'connecting') this.#isLoggingIn = state === 'login';
       if (state !== 'connecting') this.#isFirstAttempt = false;
       if (state === 'login') this.#isRejected = reason !== 'TOKEN_MISSING';
@@ -36,10 +40,10 @@ export class ClusterState {
 
   get isOutage() { return this.#shown === 'quorum' || this.#shown === 'lost'; }
 
-  // Returns {level, sign, line, detail}. The sign is for everybody; the line and the detail are its tooltip.
+  // Returns {level, sign, line, detail, refusal}. The sign is for everybody; the line and the detail are its tooltip.
   get description() {
     const facts = this.#facts();
-    return { sign: facts.line, ...facts };
+    return { sign: facts.line, refusal: '', ...facts };
   }
 
   #facts() {
@@ -48,7 +52,8 @@ export class ClusterState {
     if (this.#shown === 'starting' || hasToken) return { level: 'wait', line: t('Connecting…'), detail: '' };
     if (this.#shown === 'login') return { level: 'wait', line: t('Not logged in'), detail: this.#isRejected ? t('the token was rejected') : '' };
     if (this.#shown === 'lost') {
-      return { level: 'bad', line: hello ? t('Reconnecting…') : t('Connecting…'), detail: t('no server responds') };
+      const refusal = this.#refusal.failures < this.#client.nodes.length ? this.#refusal.text : '';
+      return { level: 'bad', line: hello ? t('Reconnecting…') : t('Connecting…'), detail: refusal || t('no server responds'), refusal };
     }
     if (this.#shown === 'quorum') return { level: 'wait', sign: t('Sending paused'), line: t('Too few servers are running'), detail: t('no quorum; trying one after the other') };
     if (this.#now() === 'good' || !this.#good) {

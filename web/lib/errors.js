@@ -81,10 +81,10 @@ const CODE_IN_TEXT = /[A-Z]{2,}_[A-Z]{2,}|\b(?:UNAVAILABLE|UNAUTHENTICATED|UNIMP
 export const isTooOld = ({ reason, code }) => reason === 'MEMBER_TOO_OLD' || code === 12 || code === -32601;
 
 /**
- * Whether a NO_QUORUM is due to the nodes' clocks. Only its message tells.
- * @param {{reason?: string, message?: string}} error
+ * Whether a NO_QUORUM is due to the nodes' clocks. An upload's error has the metadata as Connect names it.
+ * @param {{data?: Record<string, unknown>}} error
  */
-export const isOfClocks = ({ reason, message = '' }) => reason === 'NO_QUORUM' && /clocks differ|confirmed the clock|cannot tell yet/.test(message);
+export const isOfClocks = ({ data }) => Boolean(data?.clocksDiffer ?? data?.clocks_differ);
 
 /**
  * For the calls of a channel's managers, whose refusal a creator would not expect.
@@ -105,10 +105,10 @@ export const withNodeMessage = (summary, message) => sentences(language !== 'en'
 
 /**
  * Returns whole sentences. They may follow one that says what has failed.
- * @param {{reason?: string, code?: number, message?: string}} error
+ * @param {{reason?: string, code?: number, message?: string, data?: Record<string, unknown>}} error
  */
-export function explain({ reason = '', code, message = '' }) {
-  if (isOfClocks({ reason, message })) return t('The servers’ clocks differ. Try again later, or tell an admin.');
+export function explain({ reason = '', code, message = '', data }) {
+  if (isOfClocks({ data })) return t('The servers’ clocks differ. Try again later, or tell an admin.');
   if (Object.hasOwn(BY_REASON, reason)) return BY_REASON[reason];
   if (message.includes('send_unix_ms')) return t('Its time has passed.');
   const summary = BY_CODE[code ?? 0] ?? t('Something went wrong.');

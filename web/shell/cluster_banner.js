@@ -28,7 +28,8 @@ function showSign({ health, login }) {
 
 /** @param {import('../app.js').Parts} parts */
 export function showBanner({ outbox, timeline }) {
-  const text = BANNERS[tab.connection.shown];
+  const { shown, refusal } = tab.connection;
+  const text = refusal ? sentences(refusal, t('What you write is kept and sent later.')) : BANNERS[shown];
   const count = outbox.waitingCount;
   const waiting = count > 0 && tn('{count} message waits.', '{count} messages wait.', count);
   // Kept messages are read while the banner comes and goes, so they stay where they are.
@@ -36,7 +37,7 @@ export function showBanner({ outbox, timeline }) {
   const offset = region ? region.scrollTop - region.getBoundingClientRect().top : 0;
   part('banner').hidden = !text || tab.isLocked;
   setText(part('banner-text'), part('banner').hidden ? '' : sentences(text, waiting));
-  part('banner-button').hidden = tab.connection.shown !== 'lost';
+  part('banner-button').hidden = shown !== 'lost';
   if (region) region.scrollTop = offset + region.getBoundingClientRect().top;
 }
 

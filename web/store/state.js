@@ -74,7 +74,7 @@ export const tab = store.record({ name: 'tab', isPersisted: false }, {
   provisionalIds: /** @type {string[]} */ ([]), // see people/new_directs.js
   pushNote: '', // whether notifications arrive with the tab closed
   hasPreferences: false, // from a node
-  connection: { shown: 'starting', level: 'wait', sign: t('Connecting…'), line: t('Connecting…'), detail: '' },
+  connection: { shown: 'starting', level: 'wait', sign: t('Connecting…'), line: t('Connecting…'), detail: '', refusal: '' },
   health: /** @type {import('../cluster/cluster_health.js').Health | null} */ (null),
   backups: /** @type {{status?: import('../backups/backup_health.js').BackupsStatus | null, atMs: number} | undefined} */ (undefined),
   inboxChanges: 0, // grows when the inbox is worth reading again

@@ -44,6 +44,25 @@ async function scripted(t, { end = 3, burst = end, hello = {}, results = {}, oth
   return { client, of: (wanted) => requests.filter(({ method }) => method === wanted) };
 }
 
+test('a call that is refused until its deadline ends with that refusal, not with an unknown outcome', async (t) => {
+  let clockMs = performance.now();
+  t.mock.method(performance, 'now', () => clockMs);
+  let attempts = 0;
+  const address = await listen(t, (socket) => {
+    socket.send(JSON.stringify({ method: 'hello', params: { nodeId: 'a', clusterId: 'c1', hasQuorum: true } }));
+    socket.on('message', (data) => {
+      attempts += 1;
+      clockMs += 400;
+      if (attempts * 400 > 1500) return; // too late
+      socket.send(JSON.stringify({ id: JSON.parse(data).id, error: { code: 14, message: 'try again', data: { reason: 'NO_QUORUM' } } }));
+    });
+  });
+  const client = connect(address, { backoffMinMs: 1 });
+  t.after(() => client.close());
+  await assert.rejects(client.call('JoinChannel', {}, { retry: true, timeoutMs: 1500 }), { reason: 'NO_QUORUM', outcomeUnknown: false });
+  assert.ok(attempts > 1);
+});
+
 test('a full buffer closes the subscription until the caller has caught up', async (t) => {
   const end = BUFFER_MESSAGES_MAX + 1;
   const { client, of } = await scripted(t, { end, burst: BUFFER_MESSAGES_MAX });

@@ -92,7 +92,7 @@ static bool find_caller(struct question *question)
     }
     enum auth_result result = find_principal(question);
     if (result != AUTH_OK) {
-        dispatch_status_of_login(result, NULL, question->status);
+        dispatch_status_of_login(question->dispatch, result, NULL, question->status);
     }
     if (result != AUTH_OK && question->status->code != DISPATCH_UNAVAILABLE) {
         trail_note_refusal(question->dispatch, question->caller, NULL, question->method->name,

@@ -62,7 +62,7 @@ void login_set_result(struct dispatch *dispatch, struct dispatch_login *login,
         result = AUTH_TIME_IN_DOUBT;
     }
     if (result != AUTH_OK) {
-        dispatch_status_of_login(result, told->reason, &login->status);
+        dispatch_status_of_login(dispatch, result, told->reason, &login->status);
     }
     if (result != AUTH_OK && login->status.code != DISPATCH_UNAVAILABLE) {
         note_refusal(dispatch, login, told->label, address);

@@ -215,7 +215,7 @@ static void confirm_check(struct catch_up *catch_up, const struct dispatch_statu
     enum command_outcome outcome;
     const int rc = foresee(task, &change, &outcome);
     if (rc == ERR_TIMEOUT) {
-        dispatch_status_of_login(AUTH_TIME_IN_DOUBT, NULL, &work->call->status);
+        dispatch_status_of_login(work->dispatch, AUTH_TIME_IN_DOUBT, NULL, &work->call->status);
         dispatch_finish_work(work, NULL);
     } else if (rc != 0) {
         work_finish_with_error(work, rc);

@@ -33,7 +33,8 @@ static bool check_private(struct work *work)
     if (work->call->caller.is_private) {
         return true;
     }
-    dispatch_status_of_login(AUTH_TOKEN_INVALID, DISPATCH_NOT_PRIVATE, &work->call->status);
+    dispatch_status_of_login(work->dispatch, AUTH_TOKEN_INVALID, DISPATCH_NOT_PRIVATE,
+                             &work->call->status);
     return end(work);
 }
 
@@ -287,8 +288,7 @@ static void register_check(struct catch_up *catch_up, const struct dispatch_stat
     if (rc == ERR_NOT_FOUND) {
         work_refuse(work, COMMAND_INVITE_INVALID);
     } else if (rc == ERR_TIMEOUT) {
-        dispatch_status_set(&work->call->status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
-                            "this node cannot tell yet whether the code has expired: try again");
+        dispatch_status_of_login(work->dispatch, AUTH_TIME_IN_DOUBT, NULL, &work->call->status);
         dispatch_finish_work(work, NULL);
     } else if (rc != 0) {
         work_finish_with_error(work, rc);

@@ -188,7 +188,8 @@ static void refuse(struct steps *steps, enum auth_result result)
 {
     const struct dispatch_caller caller = {.address = steps->address};
     struct dispatch_status *status = &steps->check->status;
-    dispatch_status_of_login(result, "its ticket is not valid, or its token was revoked", status);
+    dispatch_status_of_login(steps->dispatch, result,
+                             "its ticket is not valid, or its token was revoked", status);
     if (status->code != DISPATCH_UNAVAILABLE) {
         trail_note_refusal(steps->dispatch, &caller, NULL, "Authenticate", (struct bytes){0},
                            status->reason);

@@ -4,10 +4,10 @@ import { test } from 'node:test';
 import { InviteRun } from '../../../web/mail/invite_run.js';
 
 test('a run stops with the reason if the nodes’ clocks differ, and nobody has failed', async () => {
-  const message = 'the nodes\' clocks differ too much to issue a credential or check a code: try again';
+  const data = { status: 'UNAVAILABLE', clocksDiffer: 'true' };
   const client = {
     async call(method) {
-      if (method === 'CreateInvite') throw Object.assign(new Error(message), { reason: 'NO_QUORUM', data: { status: 'UNAVAILABLE' } });
+      if (method === 'CreateInvite') throw Object.assign(new Error('try again'), { reason: 'NO_QUORUM', data });
       return { invites: [] };
     },
   };

@@ -107,8 +107,9 @@ describe('two clocks', needsRelay(), () => {
     ];
 
     await restart(team, [DAY_MS, GAP_MS]);
+    const refusal = { outcome: RETRY, message: /clocks differ/, metadata: { clocks_differ: 'true' } };
     for (const node of [slow, fast]) {
-      for (const call of calls) await assert.rejects(team.connect(node, ...call), { outcome: RETRY, message: /clocks differ/ }, call[1]);
+      for (const call of calls) await assert.rejects(team.connect(node, ...call), refusal, call[1]);
       assert.equal(await outcomeOf(team.connect(node, {}, 'ConfirmEmail', confirmation)), RETRY);
       const { status, error } = await signOn(node);
       assert.match(`${status} ${error}`, /^503 .*clocks differ/);

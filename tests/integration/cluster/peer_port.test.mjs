@@ -102,19 +102,22 @@ describe("strangers on the peers' port", () => {
 
   test("another address's requests that are slow to decode do not delay a member's", async () => {
     const body = frame(gzipSync(`{"entries":[${times(42000, () => '{}')}]}`)).fill(1, 0, 1);
-    let answered = 0;
+    let answered = 0; // after decoding: a request that is refused for lack of memory has not waited
     for (let i = 0; i < 8; i += 1) {
       const session = http2.connect(`http://${node.raft}`, { localAddress: '127.0.1.1' }).on('error', () => {});
       endings.push(() => session.destroy());
       const call = () => session.destroyed || session.closed || session
         .request({ ':method': 'POST', ':path': path('AppendEntries'), 'content-type': 'application/grpc', 'grpc-encoding': 'gzip' })
-        .on('error', () => {}).on('close', () => { answered += 1; call(); }).resume().end(body);
+        .on('response', (headers) => { if (Number(headers['grpc-status']) === grpc.status.INVALID_ARGUMENT) answered += 1; })
+        .on('error', () => {}).on('close', call).resume().end(body);
       times(18, call);
     }
     await until('the queue is full', () => answered >= 20);
     await until('a call that overtakes most of them', async () => {
       const earlier = answered;
-      return await statusOf('Members', prefix(0)) === grpc.status.OK && answered - earlier < 40;
+      assert.equal(await statusOf('Members', prefix(0)), grpc.status.OK);
+      assert.ok(answered - earlier < 40, `${answered - earlier} went first`);
+      return true;
     });
     await memberComesBack();
   });

@@ -57,20 +57,20 @@ test('far ahead, it ends no token, invite or WebSocket while the third node is d
   await team.call(team.root, 'CreateBot', { userId: 'bot', roles: ['member'] });
   const bot = await team.call(team.root, 'CreateToken', { userId: 'bot', name: 'test', ttlMs: YEAR_MS + DAY_MS / 2 });
   await startAlone(YEAR_MS);
-  assert.equal(await ask(team.operator), RETRY);
+  await assert.rejects(team.connect(wrong, team.operator, 'Status'), { outcome: RETRY, message: /no majority has confirmed/, metadata: {} });
   cluster.startNode(second.index);
   await wrong.process.event('clock_offset');
   await until('all checks but the clock', async () => (await readiness(wrong)).match(/^\[-\]\w+/gm).join() === '[-]clock');
   await cluster.ready(second);
   assert.equal(await ask(team.operator), RETRY);
-  const register = () => outcomeOf(team.connect(wrong, {}, 'Register', { code, userId: 'ann', password: PASSWORD }));
-  assert.equal(await register(), RETRY);
+  const register = () => team.connect(wrong, {}, 'Register', { code, userId: 'ann', password: PASSWORD });
+  await assert.rejects(register(), { outcome: RETRY, metadata: { clocks_differ: 'true' } });
 
   const token = team.root.authorization.replace('Bearer ', '');
   const path = `${wrong.configPath}.token`;
   writeFileSync(path, token, { mode: 0o600 });
   const { stderr } = await ctl(['status', '-addr', wrong.grpc, '-token-file', path], { code: 3 });
-  assert.match(stderr, /confirmed the clock.*\n.*the cluster is unavailable\n$/);
+  assert.match(stderr, /clocks differ between node1 and node2.*\n.*the cluster is unavailable\n$/);
   const irc = new IrcClient(wrong.irc);
   await irc.requestCaps(['sasl']);
   assert.equal((await irc.authenticate('root', token)).command, '904');
@@ -89,7 +89,7 @@ test('far ahead, it ends no token, invite or WebSocket while the third node is d
 
   cluster.startNode(third.index);
   await until('the token to be accepted', async () => await ask(team.operator) === 'OK');
-  assert.equal(await register(), 'OK');
+  assert.equal(await outcomeOf(register()), 'OK');
   await cluster.ready(wrong);
   await assert.rejects(SlackSocket.at(early.url), /401/, 'a URL that was dated a year ahead');
 });

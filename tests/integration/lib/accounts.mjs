@@ -15,14 +15,15 @@ export const basic = (name, password) => ({ authorization: `Basic ${Buffer.from(
 
 // The same for every protocol. `outcome` is the status and the reason: "NOT_FOUND USER_NOT_FOUND".
 export class Refusal extends Error {
-  constructor(status, reason, message) {
+  constructor(status, reason, message, metadata = {}) {
     super(`${status} ${reason}: ${message}`);
     this.outcome = `${status.toUpperCase()} ${reason}`;
+    this.metadata = metadata;
   }
 
   static ofGrpc(error) { return new Refusal(grpc.status[error.code], errorDetails(error).info?.reason, error.details); }
 
-  static ofConnect({ code, details, message }) { return new Refusal(code, details?.[0]?.debug.reason, message); }
+  static ofConnect({ code, details, message }) { return new Refusal(code, details?.[0]?.debug.reason, message, details?.[0]?.debug.metadata); }
 
   static ofJsonRpc({ data, message }) { return new Refusal(data.status, data.reason, message); }
 }
