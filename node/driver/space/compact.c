@@ -5,8 +5,6 @@
 #include "driver/node_internal.h"
 
 #define REPLICA_LAG_MAX 4096 /* entries */
-/* Of a slice while nothing presses, so that commits get their turns in between. */
-#define SMALL_CUT_BYTES (4u << 20)
 
 static raft_index lower(raft_index a, raft_index b)
 {
@@ -92,17 +90,13 @@ static raft_index held_back(const struct node *node, raft_index target)
     return target;
 }
 
-/* Commits wait while files are removed, so a long log goes in slices. */
-static raft_index end_of_slice(const struct node *node)
-{
-    return wal_index_of_oldest(node->wal, NODE_CUT_BYTES_MAX);
-}
-
-static void compact(struct node *node, raft_index target)
+/* Commits wait while files are removed, so a long log goes in slices of `slice_bytes`. */
+static void compact(struct node *node, raft_index target, uint64_t slice_bytes)
 {
     raft_index first = wal_first_index(node->wal);
     struct wal_write *write;
-    int rc = wal_begin_compact(node->wal, lower(target, end_of_slice(node)), &write);
+    const raft_index end = lower(target, wal_index_of_oldest(node->wal, slice_bytes));
+    int rc = wal_begin_compact(node->wal, end, &write);
     if (rc == ERR_NO_SPACE || rc == ERR_NOMEM) {
         return;
     }
@@ -113,10 +107,12 @@ static void compact(struct node *node, raft_index target)
     /* Entries may leave the log only after the store has them durably. */
     CHECK(wal_first_index(node->wal) <= chat_durable_applied(node->chat) + 1);
     if (wal_first_index(node->wal) != first) {
-        log_info("node", "the log is compacted", LOG_STR("event", "log_compacted"),
-                 LOG_U64("first_index", wal_first_index(node->wal)),
-                 LOG_U64("last_index", wal_last_index(node->wal)));
         node_note_log_cut(node);
+        if (target < wal_index_of_oldest(node->wal, slice_bytes)) { /* no whole slice is left */
+            log_info("node", "the log is compacted", LOG_STR("event", "log_compacted"),
+                     LOG_U64("first_index", wal_first_index(node->wal)),
+                     LOG_U64("last_index", wal_last_index(node->wal)));
+        }
     }
     node_write_upkeep(node, NODE_WRITE_CUT, write);
 }
@@ -152,7 +148,7 @@ void node_cut_for_room(struct node *node, bool keeps_trailing)
     raft_index target = node->applied_index > trailing ? node->applied_index - trailing : 0;
     target = held_back(node, lower(target, durable));
     if (target >= wal_first_index(node->wal)) {
-        compact(node, target);
+        compact(node, target, NODE_CUT_BYTES_MAX);
         node_finish_save(node);
     }
 }
@@ -166,7 +162,7 @@ void node_cut_sealed(struct node *node)
     hold_for_followers(node);
     uint64_t before = wal_sealed_bytes(node->wal);
     raft_index target = lower(wal_sealed_index(node->wal), chat_durable_applied(node->chat));
-    compact(node, held_back(node, target));
+    compact(node, held_back(node, target), NODE_CUT_BYTES_MAX);
     node_finish_save(node);
     if (wal_sealed_bytes(node->wal) < before && node->fatal[0] == '\0' &&
         !node->log_room.is_spare_ordered) {
@@ -185,7 +181,7 @@ void node_cut_through(struct node *node, raft_index index, bool spares_followers
     raft_index target = lower(sealed > index ? sealed : index, chat_durable_applied(node->chat));
     hold_for_followers(node);
     if (!spares_followers || (knows_followers(node) && held_back(node, target) == target)) {
-        compact(node, target);
+        compact(node, target, NODE_CUT_BYTES_MAX);
     }
 }
 
@@ -238,15 +234,13 @@ void node_compact(struct node *node)
         if (!is_quick && !node->compaction.is_overdue) {
             return; /* a later turn need not wait for the disk */
         }
-        const uint64_t bytes = node->compaction.is_overdue ? NODE_CUT_BYTES_MAX : SMALL_CUT_BYTES;
-        node->compaction.is_overdue = false;
         node_save_now(node); /* no part of the log is cut while it is written */
         if (node->fatal[0] != '\0') {
             return;
         }
-        const raft_index end = wal_index_of_oldest(node->wal, bytes);
-        is_whole = is_whole && target <= end;
-        compact(node, lower(target, end));
+        const uint64_t slice_bytes = wal_segment_bytes(node->wal);
+        is_whole = is_whole && target <= wal_index_of_oldest(node->wal, slice_bytes);
+        compact(node, target, slice_bytes);
     }
     if (is_whole) {
         node->compaction.at_bytes = wal_bytes(node->wal) + NODE_COMPACT_BYTES;

@@ -157,7 +157,7 @@ static void test_a_follower_keeps_the_log_for_a_connected_voter_that_falls_behin
     assert_true(keeps(scene.follower));
 }
 
-static void test_a_log_that_is_no_longer_needed_goes_a_segment_at_a_time(void **state)
+static void assert_cut_by_segments(bool is_overdue)
 {
     miss_mib(24);
     assert_kept();
@@ -166,10 +166,23 @@ static void test_a_log_that_is_no_longer_needed_goes_a_segment_at_a_time(void **
     for (int turns = 0; turns < 100; turns++) {
         const uint64_t before = wal_sealed_bytes(wal);
         scene.net->now_ns += NS_PER_MS;
+        if (is_overdue) {
+            scene.net->nodes[scene.leader].node->compaction.at_ns = 0;
+        }
         net_turn(scene.net, scene.leader);
         assert_true(before <= wal_sealed_bytes(wal) + NET_SEGMENT_BYTES);
     }
     assert_true(is_short(scene.leader));
+}
+
+static void test_a_log_that_is_no_longer_needed_goes_a_segment_at_a_time(void **state)
+{
+    assert_cut_by_segments(false);
+}
+
+static void test_an_overdue_compaction_takes_no_larger_steps(void **state)
+{
+    assert_cut_by_segments(true);
 }
 
 static void test_nothing_is_kept_beside_a_small_store(void **state)
@@ -268,6 +281,7 @@ int main(void)
         TEST(test_the_next_leader_brings_a_voter_up_to_date_from_its_log),
         TEST(test_a_follower_keeps_the_log_for_a_connected_voter_that_falls_behind),
         TEST(test_a_log_that_is_no_longer_needed_goes_a_segment_at_a_time),
+        TEST(test_an_overdue_compaction_takes_no_larger_steps),
         TEST(test_nothing_is_kept_beside_a_small_store),
         TEST(test_a_log_that_outgrows_the_store_is_cut_until_the_voter_returns),
         TEST(test_the_log_takes_at_most_half_of_the_free_space),
