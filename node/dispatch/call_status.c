@@ -169,12 +169,12 @@ void dispatch_status_encode(const struct dispatch_status *status, struct buf *ou
 
 /* Sets NO_QUORUM for what cannot be done before the time is known. A node that hears nobody has no
  * reason to blame the clocks. */
-static void set_time_in_doubt(const struct dispatch *dispatch, const char *what, bool is_disputed,
+static void set_time_in_doubt(const struct dispatch *dispatch, const char *what,
                               struct dispatch_status *status)
 {
     struct node_status node;
     node_get_status(dispatch->node, &node);
-    if (!is_disputed && node.wrong_clocks == 0) {
+    if (cluster_time_rival_ms() == 0 && node.wrong_clocks == 0) {
         dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
                             "no majority has confirmed the clock of this node, so it cannot %s: "
                             "try again",
@@ -206,7 +206,7 @@ static void set_no_quorum(const struct dispatch *dispatch, const struct node_req
                           until_ms <= cluster_time_latest_ms()
                               ? CHECK_CREDENTIAL
                               : "issue a credential or check a code",
-                          true, status);
+                          status);
     }
 }
 
@@ -376,7 +376,7 @@ void dispatch_status_of_login(const struct dispatch *dispatch, enum auth_result 
         dispatch_status_of_error(ERR_NOMEM, status);
         return;
     case AUTH_TIME_IN_DOUBT:
-        set_time_in_doubt(dispatch, CHECK_CREDENTIAL, cluster_time_rival_ms() != 0, status);
+        set_time_in_doubt(dispatch, CHECK_CREDENTIAL, status);
         return;
     case AUTH_TOKEN_MISSING:
         text = "this node wants to know who calls: send a token";

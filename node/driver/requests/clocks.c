@@ -226,11 +226,20 @@ int64_t node_estimate_log_time(const struct node *node)
     return clock_wall_ms(node->options.clock) + node->clocks.correction_ms;
 }
 
+/* The leader guesses the time, and this node hears too few clocks to know by how much that may be
+ * wrong. The leader cannot check that itself: a forwarded command lacks the lifetime. */
+static bool is_guess_unchecked(const struct node *node)
+{
+    const raft_member leader = node->leadership.leader;
+    return node->clocks.log_time_ms == 0 && leader != RAFT_NO_MEMBER && is_heard(node, leader) &&
+           recall_agreed(node) == 0;
+}
+
 bool node_is_credential_in_doubt(const struct node *node, const struct node_request *request)
 {
+    const int64_t loss_max_ms = MAX((int64_t)(request->lifetime_ms / 2), CLUSTER_TIME_TOLERANCE_MS);
     if (request->lifetime_ms != 0 &&
-        node->clocks.disputed_ms >
-            MAX((int64_t)(request->lifetime_ms / 2), CLUSTER_TIME_TOLERANCE_MS)) {
+        (node->clocks.disputed_ms > loss_max_ms || is_guess_unchecked(node))) {
         return true;
     }
     const int64_t now_ms = MAX(node->clocks.published_ms, node->clocks.rival_ms);

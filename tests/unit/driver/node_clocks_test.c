@@ -416,6 +416,36 @@ static void test_an_outvoted_clock_is_no_rival_for_a_node_that_restarts(void **s
     assert_int_equal(published_ms, 0);
 }
 
+static void test_a_replica_that_hears_only_a_guessing_leader_issues_no_credential(void **state)
+{
+    struct scene *scene = *state;
+    struct net *net = scene->net;
+    const int replica = scene->third;
+    struct net_call call;
+    assert_int_equal(net_change(net, scene->leader, &call, NODE_DEMOTE_MEMBER, replica), NODE_OK);
+    net_run(net, NS_PER_S);
+    set_clock(scene, scene->follower, DAY_MS);
+    for (int i = 0; i < NET_MEMBERS; i++) {
+        net_isolate(net, i);
+        net_stop_node(net, i);
+        net_start_node(net, i);
+    }
+    net_connect(net, scene->leader, scene->follower);
+    net_connect(net, scene->follower, scene->leader);
+    const int leader = net_await_leader(net);
+    net_connect(net, leader, replica);
+    net_connect(net, replica, leader);
+    net_run(net, 2 * NS_PER_S);
+    for (int is_login = 1; is_login >= 0; is_login--) {
+        net_call(net, replica, &call, "value");
+        call.request.lifetime_ms = is_login ? DAY_MS : 0;
+        net_run(net, 100 * NS_PER_MS);
+        assert_true(call.is_done);
+        assert_int_equal(call.request.outcome, is_login ? NODE_NO_QUORUM : NODE_OK);
+        net_finish_call(&call);
+    }
+}
+
 int main(void)
 {
     log_set_level(LOG_LEVEL_ERROR);
@@ -432,6 +462,7 @@ int main(void)
         TEST(test_a_remembered_time_before_the_newest_command_is_ignored),
         TEST(test_a_leader_with_the_slow_clock_proposes_nothing_that_has_expired),
         TEST(test_an_outvoted_clock_is_no_rival_for_a_node_that_restarts),
+        TEST(test_a_replica_that_hears_only_a_guessing_leader_issues_no_credential),
         TEST(test_a_leader_within_the_limit_uses_its_own_clock),
         TEST(test_a_leader_that_jumps_uses_the_median_at_once),
         TEST(test_a_majority_may_move_the_time),
