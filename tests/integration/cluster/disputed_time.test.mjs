@@ -17,6 +17,18 @@ import { enableTotp, totp } from '../lib/totp.mjs';
 const RETRY = 'UNAVAILABLE NO_QUORUM';
 const GAP_MS = 20 * DAY_MS; // a session lasts 30
 
+// Repeats a call that has found no leader: with a bare majority, one stall of a busy machine costs an election.
+async function withLeader(call) {
+  const { result } = await until('a leader', async () => {
+    const attempt = call();
+    const text = await attempt.then((value) => value.error, (error) => error.message);
+    return !/no leader is known/.test(text) && { result: attempt };
+  });
+  return result;
+}
+
+const connect = (team, ...call) => withLeader(() => team.connect(...call));
+
 // Kills the voters, and starts one for each clock.
 async function restart(team, errorsMs, voters = team.cluster.nodes) {
   await Promise.all(voters.map(({ index }) => team.cluster.kill(index)));
@@ -44,8 +56,8 @@ describe('two clocks', needsRelay(), () => {
   });
   after(() => Promise.all([team?.destroy(), relay?.stop(), provider?.down()]));
 
-  const signOn = (node, errorMs = GAP_MS) => new Browser(node, provider)
-    .logIn({ sub: 'ann', roles: ['member'], iat: inSeconds(errorMs / 1000), exp: inSeconds(errorMs / 1000 + 600) });
+  const signOn = (node, errorMs = GAP_MS) => withLeader(() => new Browser(node, provider)
+    .logIn({ sub: 'ann', roles: ['member'], iat: inSeconds(errorMs / 1000), exp: inSeconds(errorMs / 1000 + 600) }));
 
   test('single sign-on works on both nodes if they are an hour apart', async () => {
     await restart(team, [0, HOUR_MS]);
@@ -57,10 +69,12 @@ describe('two clocks', needsRelay(), () => {
     await restart(team, [0, 0, 0]);
     const { ticket } = await team.call(await team.join('nora'), 'ConnectIdentity', { password: PASSWORD });
     await restart(team, [0, HOUR_MS]);
-    const tab = new Browser(slow, provider);
-    const claims = { sub: 'nora', roles: ['member'] };
-    const { identity } = await tab.identify(ticket, claims);
-    const { status, error } = await tab.finish(await tab.confirm(ticket, identity), claims);
+    const { status, error } = await withLeader(async () => {
+      const tab = new Browser(slow, provider);
+      const claims = { sub: 'nora', roles: ['member'] };
+      const { identity } = await tab.identify(ticket, claims);
+      return tab.finish(await tab.confirm(ticket, identity), claims);
+    });
     assert.match(`${status} ${error}`, /^503 .*clocks differ/);
   });
 
@@ -68,11 +82,11 @@ describe('two clocks', needsRelay(), () => {
     await restart(team, [0, 0, 0]);
     await team.call(team.root, 'CreateChannel', { channelId: 'dates-the-log' });
     await restart(team, [-HOUR_MS, 0]);
-    const confirm = () => outcomeOf(team.connect(fast, team.root, 'ConfirmTotp', { code: '123456' }));
-    await until('a final refusal', async () => await confirm() !== RETRY);
+    const confirm = () => connect(team, fast, team.root, 'ConfirmTotp', { code: '123456' });
+    await until('a final refusal', async () => await outcomeOf(confirm()) !== RETRY);
+    setClock(fast, HOUR_MS); // first, so that the clocks never agree
     setClock(slow, 0);
-    setClock(fast, HOUR_MS);
-    await until('its doubt', async () => await confirm() === RETRY);
+    await until('its doubt', () => confirm().catch(({ metadata }) => metadata.clocks_differ));
   });
 
   test('a Slack URL that was dated ahead does not work when that date comes', async () => {
@@ -91,9 +105,9 @@ describe('two clocks', needsRelay(), () => {
   test('nothing is issued that would lose most of its lifetime', async () => {
     await restart(team, [DAY_MS, DAY_MS, DAY_MS]);
     const setEmail = { email: 'root@example.com', password: PASSWORD };
-    await team.connect(slow, team.root, 'SetEmail', setEmail);
+    await connect(team, slow, team.root, 'SetEmail', setEmail);
     const confirmation = { code: codeIn(await relay.next(setEmail.email), 'confirm') };
-    const { code } = await team.connect(slow, team.root, 'CreateInvite', { roles: ['member'], ttlMs: 3 * GAP_MS });
+    const { code } = await connect(team, slow, team.root, 'CreateInvite', { roles: ['member'], ttlMs: 3 * GAP_MS });
     const calls = [
       [{}, 'Login', { userId: 'root', password: PASSWORD }],
       [{}, 'Register', { code, userId: 'bob', password: PASSWORD }],
@@ -109,21 +123,21 @@ describe('two clocks', needsRelay(), () => {
     await restart(team, [DAY_MS, GAP_MS]);
     const refusal = { outcome: RETRY, message: /clocks differ/, metadata: { clocks_differ: 'true' } };
     for (const node of [slow, fast]) {
-      for (const call of calls) await assert.rejects(team.connect(node, ...call), refusal, call[1]);
-      assert.equal(await outcomeOf(team.connect(node, {}, 'ConfirmEmail', confirmation)), RETRY);
+      for (const call of calls) await assert.rejects(connect(team, node, ...call), refusal, call[1]);
+      assert.equal(await outcomeOf(connect(team, node, {}, 'ConfirmEmail', confirmation)), RETRY);
       const { status, error } = await signOn(node);
       assert.match(`${status} ${error}`, /^503 .*clocks differ/);
       for (const ttlMs of [0, 3 * GAP_MS]) {
-        const { token } = await team.connect(node, team.root, 'CreateToken', { userId: 'bot', name: 'lasting', ttlMs });
-        assert.equal(await outcomeOf(team.connect(node, bearer(token), 'WhoAmI')), 'OK');
+        const { token } = await connect(team, node, team.root, 'CreateToken', { userId: 'bot', name: 'lasting', ttlMs });
+        assert.equal(await outcomeOf(connect(team, node, bearer(token), 'WhoAmI')), 'OK');
       }
     }
 
     setClock(third, GAP_MS);
     cluster.startNode(third.index);
     for (const node of [slow, fast]) await until('a single sign-on', async () => (await signOn(node)).status === 200);
-    assert.match(await outcomeOf(team.connect(slow, {}, 'ConfirmEmail', confirmation)), /^PERMISSION_DENIED/);
-    for (const call of calls) assert.equal(await outcomeOf(team.connect(slow, ...call)), 'OK', call[1]);
+    assert.match(await outcomeOf(connect(team, slow, {}, 'ConfirmEmail', confirmation)), /^PERMISSION_DENIED/);
+    for (const call of calls) assert.equal(await outcomeOf(connect(team, slow, ...call)), 'OK', call[1]);
   });
 });
 
@@ -137,7 +151,7 @@ test('a one-time code does not excuse a session that would lose most of its life
   const [slow] = [0, 1].map((index) => cluster.startNode(index));
   await slow.process.event('clock_offset');
   await until('a quorum', () => team.connect(slow, team.operator, 'ListChannels'));
-  await assert.rejects(team.connect(slow, {}, 'Login', { userId: 'root', password: PASSWORD, secondFactor: totp(secret, 1) }), /clocks differ/);
+  await assert.rejects(connect(team, slow, {}, 'Login', { userId: 'root', password: PASSWORD, secondFactor: totp(secret, 1) }), /clocks differ/);
 });
 
 test('two clocks against two decide nothing', async (t) => {
@@ -145,8 +159,9 @@ test('two clocks against two decide nothing', async (t) => {
   t.after(() => team.destroy());
   const [slow] = (await team.start()).cluster.nodes;
   await restart(team, [0, GAP_MS, 0, GAP_MS]);
-  await until('its doubt about a token of an hour', async () => await outcomeOf(team.connect(slow, team.operator, 'Status')) === RETRY);
-  await assert.rejects(team.connect(slow, {}, 'Login', { userId: 'root', password: PASSWORD }), /clocks differ/);
+  for (const member of ['node2', 'node4']) await slow.process.event('clock_offset', { member });
+  await until('its doubt about a token of an hour', async () => await outcomeOf(connect(team, slow, team.operator, 'Status')) === RETRY);
+  await assert.rejects(connect(team, slow, {}, 'Login', { userId: 'root', password: PASSWORD }), /clocks differ/);
 });
 
 test('a read replica that remembers the agreed time decides between two clocks', async (t) => {
@@ -156,10 +171,11 @@ test('a read replica that remembers the agreed time decides between two clocks',
   for (const node of voters) setClock(node, 0);
   const replica = await (await team.start()).cluster.addReadReplica();
   for (const node of voters) setClock(node, GAP_MS);
-  await until('the later time', async () => await outcomeOf(team.connect(replica, team.operator, 'Status')) === 'UNAUTHENTICATED TOKEN_EXPIRED');
+  await until('the later time', async () => await outcomeOf(connect(team, replica, team.operator, 'Status')) === 'UNAUTHENTICATED TOKEN_EXPIRED');
+  for (const { id } of voters) await replica.process.event('clock_offset', { member: id });
   await restart(team, [0, GAP_MS], voters);
   const { token } = await until('a write', () => team.connect(replica, team.root, 'CreateToken', { name: 'brief', ttlMs: HOUR_MS }));
-  assert.equal(await outcomeOf(team.connect(replica, bearer(token), 'WhoAmI')), 'OK');
+  assert.equal(await outcomeOf(connect(team, replica, bearer(token), 'WhoAmI')), 'OK');
 });
 
 test('with a single voter, Slack URLs go by its clock, also after it was paused', async (t) => {

@@ -104,10 +104,15 @@ test('resumed at the time of its last stop, it accepts nothing that has expired 
   const { recoveryCodes } = await enableTotp((method, request) => team.call(cyd, method, request));
   await startAlone(0);
   const write = () => outcomeOf(team.grpc(wrong, team.operator, 'CreateChannel', { channelId: 'late' }));
-  const waiting = [write(), outcomeOf(team.grpc(wrong, team.operator, 'ListChannels'))];
   const register = () => outcomeOf(team.connect(wrong, {}, 'Register', { code, userId: 'bob', password: PASSWORD }));
-  waiting.push(register());
-  await until('the calls to wait', async () => await metric(wrong, 'raftogram_requests_pending', team.operator) >= waiting.length);
+  // A read waits for only 2 s, which a busy machine may miss.
+  const waiting = await until('the calls to wait', async () => {
+    const calls = [write(), outcomeOf(team.grpc(wrong, team.operator, 'ListChannels')), register()];
+    const arePending = async () => await metric(wrong, 'raftogram_requests_pending', team.operator) >= calls.length;
+    if (await until('all three', arePending, { timeout: 2000 }).catch(() => false)) return calls;
+    await Promise.all(calls);
+    return null;
+  });
   for (const node of [second, third]) setClock(node, DAY_MS);
   cluster.startNode(second.index);
   assert.deepEqual(await Promise.all(waiting), [RETRY, RETRY, RETRY]);
