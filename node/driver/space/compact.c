@@ -5,6 +5,8 @@
 #include "driver/node_internal.h"
 
 #define REPLICA_LAG_MAX 4096 /* entries */
+/* Per step of an overdue compaction: more than a follower can take in between two steps. */
+#define OVERDUE_SEGMENTS 4
 
 static raft_index lower(raft_index a, raft_index b)
 {
@@ -108,7 +110,8 @@ static void compact(struct node *node, raft_index target, uint64_t slice_bytes)
     CHECK(wal_first_index(node->wal) <= chat_durable_applied(node->chat) + 1);
     if (wal_first_index(node->wal) != first) {
         node_note_log_cut(node);
-        if (target < wal_index_of_oldest(node->wal, slice_bytes)) { /* no whole slice is left */
+        const bool is_last = target < wal_index_of_oldest(node->wal, slice_bytes);
+        if (is_last || slice_bytes == NODE_CUT_BYTES_MAX) {
             log_info("node", "the log is compacted", LOG_STR("event", "log_compacted"),
                      LOG_U64("first_index", wal_first_index(node->wal)),
                      LOG_U64("last_index", wal_last_index(node->wal)));
@@ -231,14 +234,17 @@ void node_compact(struct node *node)
     target = node_keep_for_outages(node, held_back(node, wanted));
     if (target >= wal_first_index(node->wal)) {
         bool is_quick = is_idle && (!wal_lacks_spare(node->wal) || node->log_room.is_full);
-        if (!is_quick && !node->compaction.is_overdue) {
+        const uint64_t slice_bytes =
+            wal_segment_bytes(node->wal) * (node->compaction.is_overdue ? OVERDUE_SEGMENTS : 1);
+        const bool is_worthwhile =
+            is_whole || target >= wal_index_of_oldest(node->wal, slice_bytes);
+        if (!is_quick && !(node->compaction.is_overdue && is_worthwhile)) {
             return; /* a later turn need not wait for the disk */
         }
         node_save_now(node); /* no part of the log is cut while it is written */
         if (node->fatal[0] != '\0') {
             return;
         }
-        const uint64_t slice_bytes = wal_segment_bytes(node->wal);
         is_whole = is_whole && target <= wal_index_of_oldest(node->wal, slice_bytes);
         compact(node, target, slice_bytes);
     }

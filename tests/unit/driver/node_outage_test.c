@@ -170,7 +170,7 @@ static void assert_cut_by_segments(bool is_overdue)
             scene.net->nodes[scene.leader].node->compaction.at_ns = 0;
         }
         net_turn(scene.net, scene.leader);
-        assert_true(before <= wal_sealed_bytes(wal) + NET_SEGMENT_BYTES);
+        assert_true(before <= wal_sealed_bytes(wal) + (is_overdue ? 4 : 1) * NET_SEGMENT_BYTES);
     }
     assert_true(is_short(scene.leader));
 }
@@ -180,7 +180,7 @@ static void test_a_log_that_is_no_longer_needed_goes_a_segment_at_a_time(void **
     assert_cut_by_segments(false);
 }
 
-static void test_an_overdue_compaction_takes_no_larger_steps(void **state)
+static void test_an_overdue_compaction_goes_four_segments_at_a_time(void **state)
 {
     assert_cut_by_segments(true);
 }
@@ -281,7 +281,7 @@ int main(void)
         TEST(test_the_next_leader_brings_a_voter_up_to_date_from_its_log),
         TEST(test_a_follower_keeps_the_log_for_a_connected_voter_that_falls_behind),
         TEST(test_a_log_that_is_no_longer_needed_goes_a_segment_at_a_time),
-        TEST(test_an_overdue_compaction_takes_no_larger_steps),
+        TEST(test_an_overdue_compaction_goes_four_segments_at_a_time),
         TEST(test_nothing_is_kept_beside_a_small_store),
         TEST(test_a_log_that_outgrows_the_store_is_cut_until_the_voter_returns),
         TEST(test_the_log_takes_at_most_half_of_the_free_space),
