@@ -472,8 +472,7 @@ export interface CallOptions {
 }
 
 export interface Events {
-  /** login: a token is awaited. */
-  /** With `waiting`, `error` says why a node could not accept the token for now. */
+  /** login: a token is awaited. waiting: `error` says why a node could not accept the token for now. */
   state: { state: 'connecting' | 'login' | 'open' | 'waiting' | 'closed'; url: string; nodeId: string; retryInMs?: number; reason?: string; error?: RpcError };
   /** The node's greeting, on every new connection. */
   hello: Record<string, unknown>;

@@ -174,15 +174,15 @@ static void set_time_in_doubt(const struct dispatch *dispatch, const char *what,
 {
     struct node_status node;
     node_get_status(dispatch->node, &node);
-    if (cluster_time_rival_ms() == 0 && node.wrong_clocks == 0) {
+    const uint32_t wrong = node.wrong_clocks & node.raft.voters;
+    if (cluster_time_rival_ms() == 0 && wrong == 0) {
         dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
                             "no majority has confirmed the clock of this node, so it cannot %s: "
                             "try again",
                             what);
         return;
     }
-    const raft_member other =
-        node.wrong_clocks != 0 ? __builtin_ctz(node.wrong_clocks) : RAFT_NO_MEMBER;
+    const raft_member other = wrong != 0 ? __builtin_ctz(wrong) : RAFT_NO_MEMBER;
     const char *other_id = dispatch_member_record(dispatch, other)->node_id;
     dispatch_status_set(status, DISPATCH_UNAVAILABLE, "NO_QUORUM",
                         "the clocks differ between %s and %s, so this node cannot %s: try again",

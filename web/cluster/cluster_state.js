@@ -2,13 +2,20 @@
 // its own state changes every second. So a state is shown only after it has lasted for a while:
 // 'good', 'quorum' (nodes answer, but have no quorum), 'lost' (no node answers, or accepts the
 // session for now) or 'login' (a node answers, and wants a token).
-import { explain } from '../lib/errors.js';
+import { explain, isOfClocks, withNodeMessage } from '../lib/errors.js';
 import { outage } from '../lib/outage.js';
 import { tab } from '../store/state.js';
 import { t } from '../languages/translate.js';
 
 const OUTAGE_AFTER_MS = 1500; // a shorter outage is not shown
 const GOOD_AFTER_MS = 1000; // nor is a node that promises too much
+const REFUSAL_FAILURES_MIN = 3; // that end a refusal: behind one address, a proxy may pick a node that is down
+
+// The node's own words name the limit that was reached.
+function explainLogin(error) {
+  if (error.reason === 'OVERLOADED') return withNodeMessage(explain(error), error.message);
+  return explain(isOfClocks(error) ? error : { code: error.code });
+}
 
 export class ClusterState {
   #client;
@@ -27,7 +34,7 @@ export class ClusterState {
     client.on('state', ({ state, reason, error }) => {
       // A node without a quorum cannot check a session, so the client never gets as far as `leader`.
       if (state === 'waiting') this.#failures = reason && !client.hello.hasQuorum ? 1 : this.#failures + 1;
-      if (error) this.#refusal = { text: explain(error), failures: 0 };
+      if (error) this.#refusal = { text: explainLogin(error), failures: 0 };
       else if (state !== 'connecting') this.#refusal.failures += state === 'waiting' ? 1 : Infinity;
       if (state !== 'connecting') this.#isLoggingIn = state === 'login';
       if (state !== 'connecting') this.#isFirstAttempt = false;
@@ -52,7 +59,7 @@ export class ClusterState {
     if (this.#shown === 'starting' || hasToken) return { level: 'wait', line: t('Connecting…'), detail: '' };
     if (this.#shown === 'login') return { level: 'wait', line: t('Not logged in'), detail: this.#isRejected ? t('the token was rejected') : '' };
     if (this.#shown === 'lost') {
-      const refusal = this.#refusal.failures < this.#client.nodes.length ? this.#refusal.text : '';
+      const refusal = this.#refusal.failures < Math.max(REFUSAL_FAILURES_MIN, this.#client.nodes.length) ? this.#refusal.text : '';
       return { level: 'bad', line: hello ? t('Reconnecting…') : t('Connecting…'), detail: refusal || t('no server responds'), refusal };
     }
     if (this.#shown === 'quorum') return { level: 'wait', sign: t('Sending paused'), line: t('Too few servers are running'), detail: t('no quorum; trying one after the other') };

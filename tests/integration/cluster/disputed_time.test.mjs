@@ -5,6 +5,7 @@ import { after, before, describe, test } from 'node:test';
 import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
 import { DAY_MS, HOUR_MS, setClock } from '../lib/clock.mjs';
 import { until } from '../lib/cluster.mjs';
+import { withLeader } from '../lib/leading.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
 import { MockProvider } from '../lib/mock_provider.mjs';
 import { Relay, codeIn, needsRelay } from '../lib/relay.mjs';
@@ -16,16 +17,6 @@ import { enableTotp, totp } from '../lib/totp.mjs';
 
 const RETRY = 'UNAVAILABLE NO_QUORUM';
 const GAP_MS = 20 * DAY_MS; // a session lasts 30
-
-// Repeats a call that has found no leader: with a bare majority, one stall of a busy machine costs an election.
-async function withLeader(call) {
-  const { result } = await until('a leader', async () => {
-    const attempt = call();
-    const text = await attempt.then((value) => value.error, (error) => error.message);
-    return !/no leader is known/.test(text) && { result: attempt };
-  });
-  return result;
-}
 
 const connect = (team, ...call) => withLeader(() => team.connect(...call));
 

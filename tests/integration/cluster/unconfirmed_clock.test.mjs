@@ -8,6 +8,7 @@ import { DAY_MS, HOUR_MS, YEAR_MS, setClock } from '../lib/clock.mjs';
 import { until } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { IrcClient } from '../lib/irc.mjs';
+import { withLeader } from '../lib/leading.mjs';
 import { PASSWORD } from '../lib/logins.mjs';
 import { metric } from '../lib/prometheus.mjs';
 import { callSlack } from '../lib/slack.mjs';
@@ -63,7 +64,7 @@ test('far ahead, it ends no token, invite or WebSocket while the third node is d
   await until('all checks but the clock', async () => (await readiness(wrong)).match(/^\[-\]\w+/gm).join() === '[-]clock');
   await cluster.ready(second);
   assert.equal(await ask(team.operator), RETRY);
-  const register = () => team.connect(wrong, {}, 'Register', { code, userId: 'ann', password: PASSWORD });
+  const register = () => withLeader(() => team.connect(wrong, {}, 'Register', { code, userId: 'ann', password: PASSWORD }));
   await assert.rejects(register(), { outcome: RETRY, metadata: { clocks_differ: 'true' } });
 
   const token = team.root.authorization.replace('Bearer ', '');

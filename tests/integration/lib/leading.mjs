@@ -1,5 +1,6 @@
 // A client of whichever node leads. On a busy machine, or after a test that moved the leader, that is
 // not the node that led when the tests began.
+import { until } from './cluster.mjs';
 import { Client, grpc, isRepeatable } from './messenger.mjs';
 
 const { ABORTED, FAILED_PRECONDITION, UNAVAILABLE } = grpc.status;
@@ -57,4 +58,14 @@ export async function whileOneLeads(cluster, body) {
       if (now.term === term || attempt === 5) throw error;
     }
   }
+}
+
+// Repeats a call that has found no leader: with a bare majority, one stall of a busy machine costs an election.
+export async function withLeader(call) {
+  const { result } = await until('a leader', async () => {
+    const attempt = call();
+    const text = await attempt.then((value) => value.error, (error) => error.message);
+    return !/no leader is known/.test(text) && { result: attempt };
+  });
+  return result;
 }
