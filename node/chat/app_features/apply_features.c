@@ -43,6 +43,10 @@ static enum command_outcome check_shortcut(struct record_access *records,
 enum command_outcome features_check_interaction(struct record_access *records,
                                                 const struct interaction *interaction)
 {
+    if (interaction->type != INTERACTION_PLAIN &&
+        records_is_erased(records, interaction->user_id)) {
+        return COMMAND_USER_NOT_FOUND;
+    }
     switch (interaction->type) {
     case INTERACTION_SHORTCUT:
     case INTERACTION_MESSAGE_SHORTCUT:

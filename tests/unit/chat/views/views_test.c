@@ -205,6 +205,22 @@ static void test_a_home_stays_until_its_app_is_erased(void **state)
     fixture_close(&f);
 }
 
+static void test_no_opening_is_stored_for_an_erased_person(void **state)
+{
+    struct fixture f;
+    open_team(&f);
+    add_app(&f);
+    struct buf value = {0};
+    DONE(&f, changing((struct view_change){.operation = VIEW_PUBLISH}));
+    ACCEPT(&f, disabling("ann", true));
+    erasure_change_encode(&(struct erasure_change){.operation = ERASURE_BEGIN, .user_id = ANN},
+                          &value);
+    DONE(&f, ((struct command){.kind = COMMAND_ERASURE, .value = keep_encoded(&value)}));
+    NO_EFFECT_OF(&f, sent_by(ANN, COMMAND_APP_EVENT, event_of(INTERACTION_HOME_OPENED)),
+                 COMMAND_USER_NOT_FOUND);
+    fixture_close(&f);
+}
+
 static void test_nobody_acts_for_the_other_side(void **state)
 {
     struct fixture f;
@@ -229,6 +245,7 @@ int main(void)
         cmocka_unit_test(test_a_further_stack_closes_the_least_recently_used),
         cmocka_unit_test(test_openings_beyond_their_rate_are_not_stored),
         cmocka_unit_test(test_a_home_stays_until_its_app_is_erased),
+        cmocka_unit_test(test_no_opening_is_stored_for_an_erased_person),
         cmocka_unit_test(test_nobody_acts_for_the_other_side),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
