@@ -93,6 +93,10 @@ static bool generate(void *model, struct team_draft *draft)
     case COMMAND_ADD_MEMBERS:
         add_people(draft);
         return !is_public && command->payload.size > 0;
+    case COMMAND_SET_OWNER: /* a random person is seldom a member */
+        command->payload =
+            team_person_id(sim_one_in(sim, 2) ? draft->person : (int)sim_below(sim, TEAM_PEOPLE));
+        return !is_public;
     default:
         command->payload = team_person_id((int)sim_below(sim, TEAM_PEOPLE));
         return !is_public;
