@@ -1,5 +1,6 @@
 /* Binds one name for each bot. A bot cannot move it away from a channel that is still there. */
 #include "chat/channel_names/names.h"
+#include "chat/chat_internal.h"
 #include "chat/records/record_queries.h"
 #include "generators/generator.h"
 
@@ -55,7 +56,8 @@ static void follow(void *context, const struct team_entry *entry)
     struct model *model = context;
     struct name_change change;
     if (entry->command.kind == COMMAND_IMPORT_CHANNEL && entry->result.outcome == COMMAND_OK &&
-        entry->channel != TEAM_NONE) {
+        entry->channel != TEAM_NONE &&
+        atomic_load(&entry->reference->command_format) >= NAMES_FORMAT) {
         follow_import(model, entry);
     }
     if (entry->command.kind != COMMAND_CHANNEL_NAME || entry->result.outcome != COMMAND_OK) {
