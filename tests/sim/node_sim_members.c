@@ -306,6 +306,18 @@ void sim_members_note_removed(struct sim_node *node)
     node->is_removed = true;
 }
 
+/* While only the files have addresses, a node with `join` needs a member that has the cluster's
+ * id. */
+static bool is_joining_in_vain(struct sim *sim, const struct sim_node *node)
+{
+    bool is_in_vain = node->file.is_joining && sim_is_member(node) &&
+                      !sim_check_members(sim)->has_addresses && cluster_id_is_set(node->cluster_id);
+    for (int i = 0; i < sim->levels.founder_count; i++) {
+        is_in_vain &= i == node->id || !cluster_id_is_set(sim->nodes[i].cluster_id);
+    }
+    return is_in_vain;
+}
+
 static void look_after(struct sim *sim, struct sim_node *node)
 {
     const struct cluster_member *home = sim_check_members(sim)->who[node->id];
@@ -324,6 +336,11 @@ static void look_after(struct sim *sim, struct sim_node *node)
         sim_node_start(node);
     } else if (is_member && node->is_spare) {
         enlist(node);
+    } else if (sim->is_healing && node->is_up && is_joining_in_vain(sim, node)) {
+        sim_trace(sim, "%s gets its peers back", node->name);
+        switch_off(node);
+        write_file(node, false);
+        sim_node_start(node);
     } else if (sim->is_healing && node->is_up && (is_empty || node->was_removed) &&
                sim->now_ns > node->file.written_ns + HELP_NS) {
         sim_trace(sim, "%s gets a new file", node->name);
