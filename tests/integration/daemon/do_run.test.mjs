@@ -124,9 +124,11 @@ describe('./do run', () => {
     await script.says(/every port speaks TLS/);
     assert.match(script.stdout, new RegExp(`page https://${nodes[0].http}/`));
     const [, command] = /^ +(raftogramctl .*)$/m.exec(script.stdout);
-    const { status, stdout, stderr } = spawnSync('bash', ['-c', `build/${command} -addr ${nodes[1].grpc}`], { cwd: folder, encoding: 'utf8' });
-    assert.equal(status, 0, stderr);
-    assert.match(stdout, /has a quorum/);
+    await until('a status with a quorum', () => {
+      const { status, stdout, stderr } = spawnSync('bash', ['-c', `build/${command} -addr ${nodes[1].grpc}`], { cwd: folder, encoding: 'utf8' });
+      assert.equal(status, 0, stderr);
+      return /has a quorum/.test(stdout);
+    });
     assert.equal((await fetch(`http://${nodes[0].http}/health`)).status, 400);
     const secret = (name) => readFileSync(join(folder, 'data/secure', name), 'utf8').trim();
     (await IrcClient.open(nodes[0].irc, 'admin', { tls: { ca: secret('ca.pem') }, sasl: secret('admin.jwt') })).close();
