@@ -1,6 +1,6 @@
 /* The operator: writes the nodes' configurations, asks for changes of members, and then starts,
  * moves and empties nodes as docs/operate/nodes.md says. A member that has its data gets no
- * help: it must find the others by itself. */
+ * help, unless it joins in vain: it must find the others by itself. */
 #include "base/check.h"
 #include "driver/node_internal.h"
 #include "node_sim.h"
@@ -336,7 +336,8 @@ static void look_after(struct sim *sim, struct sim_node *node)
         sim_node_start(node);
     } else if (is_member && node->is_spare) {
         enlist(node);
-    } else if (sim->is_healing && node->is_up && is_joining_in_vain(sim, node)) {
+    } else if (sim->is_healing && node->is_up && is_joining_in_vain(sim, node) &&
+               sim->now_ns > node->file.written_ns + HELP_NS) {
         sim_trace(sim, "%s gets its peers back", node->name);
         switch_off(node);
         write_file(node, false);
