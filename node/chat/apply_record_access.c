@@ -149,6 +149,12 @@ bool records_is_erased(struct record_access *records, struct bytes id)
     return records_get_account(records, id, &account) && (account.flags & ACCOUNT_IS_ERASED) != 0;
 }
 
+bool records_refuses_erased(struct record_access *records, struct bytes id)
+{
+    return records->chat->applier.working.command_format >= COMMAND_RESTRICTIONS_FORMAT &&
+           records_is_erased(records, id);
+}
+
 uint64_t records_count_role(struct record_access *records, struct bytes role)
 {
     struct bytes value = records_get(records, RECORD_KEY(role_count_record, role));

@@ -59,6 +59,8 @@ void records_put_value(struct record_access *records, const struct record_type *
 bool records_get_account(struct record_access *records, struct bytes id, struct account *out);
 /* True from the beginning of an erasure on. A record that is written later would outlast it. */
 bool records_is_erased(struct record_access *records, struct bytes id);
+/* The same for older kinds of commands, which refuse an erased id only from format 12 on. */
+bool records_refuses_erased(struct record_access *records, struct bytes id);
 /* Also updates the indexes of names and addresses, and the counts of roles. `before` is NULL for a
  * new account. */
 void records_put_account(struct record_access *records, const struct account *before,

@@ -43,8 +43,7 @@ static enum command_outcome check_shortcut(struct record_access *records,
 enum command_outcome features_check_interaction(struct record_access *records,
                                                 const struct interaction *interaction)
 {
-    if (interaction->type != INTERACTION_PLAIN &&
-        records_is_erased(records, interaction->user_id)) {
+    if (records_refuses_erased(records, interaction->user_id)) {
         return COMMAND_USER_NOT_FOUND;
     }
     switch (interaction->type) {

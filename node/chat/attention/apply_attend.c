@@ -143,6 +143,9 @@ static enum command_outcome decide(const struct step *step, struct command_resul
 {
     switch ((enum attention_operation)step->command->operation) {
     case ATTENTION_JOIN:
+        if (records_refuses_erased(step->at.records, step->command->author_id)) {
+            return COMMAND_USER_NOT_FOUND;
+        }
         joins_join(&step->at, &step->reader,
                    step->command->is_indexed
                        ? step->command->author_id

@@ -42,7 +42,8 @@ static enum command_outcome add(const struct attended *at, const struct command 
     struct bytes list = change->user_ids;
     uint64_t event_count = 0;
     for (struct bytes id; account_list_next(&list, &id);) {
-        if (needs_accounts && !may_join(at->records, command, id)) {
+        if (needs_accounts ? !may_join(at->records, command, id)
+                           : records_refuses_erased(at->records, id)) {
             return COMMAND_USER_NOT_FOUND;
         }
         guests_note_event(at, command, id, true, &event_count);

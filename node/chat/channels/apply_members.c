@@ -80,6 +80,9 @@ static enum command_outcome list_newcomers(struct step *step)
              (account.flags & ACCOUNT_IS_ERASED) != 0)) {
             return COMMAND_USER_NOT_FOUND;
         }
+        if (!needs_accounts && records_refuses_erased(records, subject)) {
+            return COMMAND_USER_NOT_FOUND;
+        }
         step->entries[step->entry_count++] = entry;
     }
     return step->members.conversation.member_count + step->entry_count > CONVERSATION_MEMBERS_MAX

@@ -52,8 +52,7 @@ static enum command_outcome check(struct record_access *records, void *context)
         change->view_id == VIEW_HOME_ID
             ? guests_may_use_app(records, change->view.user_id, change->view.bot_id)
             : modal != NULL;
-    if (!is_usable || change->view.content.size == 0 ||
-        records_is_erased(records, change->view.user_id)) {
+    if (!is_usable || change->view.content.size == 0) {
         return COMMAND_VIEW_NOT_FOUND;
     }
     struct ledger_entry entry = {.kind = LEDGER_USE,

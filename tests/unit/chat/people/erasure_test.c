@@ -1,6 +1,9 @@
 /* The erasure of an account, and the rules for owners who are disabled. */
 #include "unit/chat/private_fixture.h"
 
+#include "chat/attention/attention.h"
+#include "chat/attention/join_change.h"
+#include "chat/cluster/finalize.h"
 #include "chat/people/erasure_walk.h"
 
 #define RAW(text) ((struct bytes){text, sizeof(text) - 1})
@@ -230,6 +233,40 @@ static void test_commands_of_earlier_releases_keep_their_meaning_for_owners(void
     fixture_close(&f);
 }
 
+/* Others name her: a bridge, or a member on a node without accounts. */
+static void assert_ann_is_added(bool is_format_12, enum command_outcome outcome)
+{
+    struct fixture f;
+    struct buf encoded = {0};
+    struct command command;
+    open_town(&f);
+    DONE(&f, creation(ROOM, LIST("root"), 0));
+    ACCEPT(&f, disabling("ann", true));
+    DONE(&f, beginning(false));
+    if (is_format_12) {
+        finalize_encode_command(COMMAND_RESTRICTIONS_FORMAT, &encoded);
+        assert_int_equal(command_decode(buf_bytes(&encoded), &command), 0);
+        DONE(&f, command);
+    }
+    command = in_town(plain("root", COMMAND_ATTEND));
+    command.operation = ATTENTION_JOIN;
+    command.author_id = RAW("ann");
+    assert_int_equal(apply(&f, command).outcome, outcome);
+    assert_int_equal(apply(&f, adding("root", LIST("ann"))).outcome, outcome);
+    buf_reset(&encoded);
+    join_change_encode(&(struct join_change){JOINS_ADD, 0, RAW("town"), LIST("ann")}, &encoded);
+    command = (struct command){.kind = COMMAND_CHANGE_JOINS, .value = buf_bytes(&encoded)};
+    assert_int_equal(apply(&f, command).outcome, outcome);
+    buf_finish(&encoded);
+    fixture_close(&f);
+}
+
+static void test_from_format_12_on_nobody_puts_an_erased_account_into_a_channel(void **state)
+{
+    assert_ann_is_added(false, COMMAND_OK);
+    assert_ann_is_added(true, COMMAND_USER_NOT_FOUND);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -238,6 +275,7 @@ int main(void)
         cmocka_unit_test(test_a_step_erases_only_what_was_asked_for),
         cmocka_unit_test(test_what_is_about_a_trimmed_message_is_erased_too),
         cmocka_unit_test(test_commands_of_earlier_releases_keep_their_meaning_for_owners),
+        cmocka_unit_test(test_from_format_12_on_nobody_puts_an_erased_account_into_a_channel),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
