@@ -282,30 +282,15 @@ static int take_share(struct chat *chat, const struct record_key *list,
 static int dedupe_redundant(struct chat *chat, const struct overlay_channel *channel,
                             const struct command *command, uint64_t *earlier)
 {
-    const struct record_key key = record_of_redundant_reactions(
-        apply_life_of(channel), command->target_sequence, command->author_id);
-    const struct redundant_reaction own =
-        redundant_reaction_of(command->client_message_id, *earlier);
-    struct buf list = {0};
-    int rc = get_record(chat, &key, &list);
-    const struct redundant_reaction *kept = (const void *)list.data;
-    const size_t count = list.size / sizeof(own);
-    size_t at = 0;
-    while (at < count && memcmp(kept[at].id_digest, own.id_digest, sizeof(own.id_digest)) != 0) {
-        at++;
+    const struct record_key key =
+        record_of_redundant_reaction(apply_life_of(channel), command->target_sequence,
+                                     command->author_id, command->client_message_id);
+    uint64_t first = 0;
+    const int rc = get_sequence(chat, &key, &first);
+    if (first != 0) {
+        *earlier = first;
     }
-    if (at < count) {
-        *earlier = load_u64(kept[at].sequence);
-    } else if (rc == 0 && *earlier != 0) {
-        const size_t dropped = count < REDUNDANT_REACTIONS_MAX ? 0 : sizeof(own);
-        buf_append(&list, &own, sizeof(own));
-        rc = buf_failed(&list)
-                 ? ERR_NOMEM
-                 : change_record(chat, &key,
-                                 (struct bytes){list.data + dropped, list.size - dropped});
-    }
-    buf_finish(&list);
-    return rc;
+    return rc == 0 && first == 0 && *earlier != 0 ? set_sequence(chat, &key, *earlier) : rc;
 }
 
 static int prepare_reaction(struct chat *chat, const struct overlay_channel *channel,

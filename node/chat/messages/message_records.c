@@ -234,12 +234,12 @@ const struct record_type reaction_share_record = {
     .is_stale = messages_is_gone,
 };
 
-const struct record_type redundant_reactions_record = {
-    .name = "redundant reactions",
+const struct record_type redundant_reaction_record = {
+    .name = "redundant reaction",
     .format = 12,
-    .key = {KEY_TAG("m"), KEY_LIFE, KEY_SEQUENCE, KEY_TAG("d"), KEY_READER},
-    .value = {VALUE_LIST("ids", MEANS_BYTES, sizeof(struct redundant_reaction),
-                         REDUNDANT_REACTIONS_MAX)},
+    .key = {KEY_TAG("m"), KEY_LIFE, KEY_SEQUENCE, KEY_TAG("d"),
+            KEY_ID("digest", CLIENT_ID_DIGEST_BYTES)},
+    .value = {VALUE_NUMBER("reaction_sequence", 8)},
     .on_export = NOT_EXPORTED,
     .if_lost = "left out; a late retry of one can bring back a reaction that was removed",
     .on_erasure = HAS_ONLY_A_HASH,
@@ -305,6 +305,6 @@ const struct record_type channel_end_record = {
 };
 
 const struct record_type *const message_records[] = {
-    &edit_list_record,           &reaction_list_record, &reaction_record,    &reaction_share_record,
-    &redundant_reactions_record, &read_mark_record,     &channel_end_record, NULL,
+    &edit_list_record,          &reaction_list_record, &reaction_record,    &reaction_share_record,
+    &redundant_reaction_record, &read_mark_record,     &channel_end_record, NULL,
 };

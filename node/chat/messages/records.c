@@ -4,9 +4,6 @@
 #include "base/check.h"
 #include "store/client_id.h"
 
-#include <assert.h>
-#include <string.h>
-
 enum { LIFE_OFFSET = 2, TARGET_OFFSET = 10 };
 
 /* Without the secret: replicas compare these keys, and converted stores may differ in theirs. */
@@ -24,21 +21,11 @@ struct record_key record_of_reaction_share(uint64_t life, uint64_t target_sequen
     return RECORD_KEY(reaction_share_record, life, target_sequence, sender.bytes);
 }
 
-struct record_key record_of_redundant_reactions(uint64_t life, uint64_t target_sequence,
-                                                struct bytes author_id)
+struct record_key record_of_redundant_reaction(uint64_t life, uint64_t target_sequence,
+                                               struct bytes author_id, struct bytes client_id)
 {
-    const struct client_id_digest author = digest_of(author_id, (struct bytes){0});
-    return RECORD_KEY(redundant_reactions_record, life, target_sequence, author.bytes);
-}
-
-struct redundant_reaction redundant_reaction_of(struct bytes client_id, uint64_t sequence)
-{
-    const struct client_id_digest id = digest_of(client_id, (struct bytes){0});
-    struct redundant_reaction reaction;
-    static_assert(sizeof(reaction.id_digest) == sizeof(id.bytes), "the whole digest");
-    memcpy(reaction.id_digest, id.bytes, sizeof(id.bytes));
-    store_u64(reaction.sequence, sequence);
-    return reaction;
+    const struct client_id_digest id = digest_of(client_id, author_id);
+    return RECORD_KEY(redundant_reaction_record, life, target_sequence, id.bytes);
 }
 
 struct record_key record_of_reader(uint64_t life, struct bytes reader_id)

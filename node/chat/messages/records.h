@@ -36,18 +36,12 @@ RECORD_TYPE(reaction_share_record, struct bytes, uint64_t life, uint64_t target_
             const void *sender);
 struct record_key record_of_reaction_share(uint64_t life, uint64_t target_sequence,
                                            struct bytes sender_id);
-/* The client message ids of an author's redundant reactions to a message, oldest first. Such a
- * reaction existed already, so no message has its id. */
-#define REDUNDANT_REACTIONS_MAX 32
-struct redundant_reaction {
-    uint8_t id_digest[16];
-    uint8_t sequence[8]; /* of the reaction that existed; little-endian */
-};
-RECORD_TYPE(redundant_reactions_record, struct bytes, uint64_t life, uint64_t target_sequence,
-            const void *author);
-struct record_key record_of_redundant_reactions(uint64_t life, uint64_t target_sequence,
-                                                struct bytes author_id);
-struct redundant_reaction redundant_reaction_of(struct bytes client_id, uint64_t sequence);
+/* The client message id of a reaction that existed already, so that no message has this id: the
+ * sequence of the one that existed. */
+RECORD_TYPE(redundant_reaction_record, struct bytes, uint64_t life, uint64_t target_sequence,
+            const uint8_t *digest);
+struct record_key record_of_redundant_reaction(uint64_t life, uint64_t target_sequence,
+                                               struct bytes author_id, struct bytes client_id);
 /* How far somebody has read: a sequence. */
 RECORD_TYPE(read_mark_record, struct bytes, uint64_t life, const void *reader);
 struct record_key record_of_reader(uint64_t life, struct bytes reader_id);

@@ -192,20 +192,20 @@ static void test_a_retried_redundant_reaction_does_not_undo_its_removal(void **s
     fixture_close(&fixture);
 }
 
-static void test_only_the_newest_redundant_reactions_are_remembered(void **state)
+static void test_every_redundant_reaction_is_remembered(void **state)
 {
     struct fixture fixture;
     open_room(&fixture);
     use_format_12(&fixture);
     (void)expect_stored(&fixture, reaction_with_id("first"));
-    for (int i = 0; i <= REDUNDANT_REACTIONS_MAX; i++) {
+    for (int i = 0; i < 200; i++) {
         char id[16];
         snprintf(id, sizeof(id), "id%d", i);
         expect_repeated(&fixture, reaction_with_id(id), 3);
     }
     (void)expect_stored(&fixture, about("ann", MESSAGE_DELETE, 3, ""));
-    expect_repeated(&fixture, reaction_with_id("id1"), 3);
-    assert_int_equal(expect_stored(&fixture, reaction_with_id("id0")), 5);
+    expect_repeated(&fixture, reaction_with_id("id0"), 3);
+    assert_int_equal(expect_stored(&fixture, reaction_with_id("id200")), 5);
     fixture_close(&fixture);
 }
 
@@ -549,7 +549,7 @@ int main(void)
         cmocka_unit_test(test_a_missing_target_or_one_of_another_kind_is_not_found),
         cmocka_unit_test(test_a_reaction_is_stored_once_until_it_is_taken_back),
         cmocka_unit_test(test_a_retried_redundant_reaction_does_not_undo_its_removal),
-        cmocka_unit_test(test_only_the_newest_redundant_reactions_are_remembered),
+        cmocka_unit_test(test_every_redundant_reaction_is_remembered),
         cmocka_unit_test(test_a_redundant_reaction_keeps_no_id_before_format_12),
         cmocka_unit_test(test_a_batch_of_reactions_takes_little_of_the_overlay),
         cmocka_unit_test(test_a_deletion_erases_the_payload_and_those_of_the_edits),
