@@ -279,3 +279,8 @@ def test_a_scheduled_message_is_repeated_only_with_an_id():
 def test_a_failed_mail_is_not_repeated():
     assert _errors.is_transient(raftogram.Error("", grpc.StatusCode.UNAVAILABLE, "NO_QUORUM"))
     assert not _errors.is_transient(raftogram.Error("", grpc.StatusCode.UNAVAILABLE, "MAIL_FAILED"))
+
+
+def test_a_timeout_has_the_metadata_of_the_last_failure():
+    refusal = raftogram.Error("try again", grpc.StatusCode.UNAVAILABLE, "NO_QUORUM", metadata={"clocks_differ": "true"})
+    assert raftogram.DeadlineExceededError(refusal).metadata == {"clocks_differ": "true"}

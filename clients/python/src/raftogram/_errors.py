@@ -65,12 +65,13 @@ class UnauthenticatedError(Error):
 
 
 class DeadlineExceededError(Error):
-    """No attempt succeeded in time. The last failure is the `__cause__`, and gives it its reason."""
+    """No attempt succeeded in time. The last failure is the `__cause__`, and gives it its reason and metadata."""
 
     def __init__(self, cause: Error | None, *, outcome_unknown: bool = False) -> None:
         message = f"timed out; the last failure was {cause}" if cause else "timed out without a response"
-        reason = cause.reason if cause else ""
-        super().__init__(message, StatusCode.DEADLINE_EXCEEDED, reason, outcome_unknown=outcome_unknown)
+        reason, metadata = (cause.reason, cause.metadata) if cause else ("", None)
+        code = StatusCode.DEADLINE_EXCEEDED
+        super().__init__(message, code, reason, outcome_unknown=outcome_unknown, metadata=metadata)
         self.__cause__ = cause
 
 
