@@ -527,6 +527,7 @@ export class Client {
   #renewedAt = -Infinity;
   #renewTimer = null;
   #failure = ''; // why the last attempt to connect has failed, if that is known
+  #refusal = ''; // why a node has last put off the login, which a node that is down must not hide
   #wantedUrl = ''; // where to move between two batches
 
   constructor(addresses, options = {}) {
@@ -886,7 +887,7 @@ export class Client {
   }
 
   #notConnectedError() {
-    const message = this.#state === 'open' ? 'it could not be sent in time' : `no node can be reached${this.#failure}`;
+    const message = this.#state === 'open' ? 'it could not be sent in time' : `no node can be reached${this.#refusal}${this.#failure}`;
     return new ConnectionError(message, Status.UNAVAILABLE, 'NOT_CONNECTED');
   }
 
@@ -1135,6 +1136,7 @@ export class Client {
     const hello = this.#hello;
     this.#state = 'open';
     this.#failure = '';
+    this.#refusal = '';
     for (const call of [...this.#calls.values()]) if (!call.isSent) this.#transmit(call);
     for (const subscription of [...this.#subscriptions]) this.#ask(subscription);
     if (this.#state === 'open') this.#setState('open');
@@ -1160,7 +1162,7 @@ export class Client {
       this.#rejections += 1;
       this.#askForToken(error.data?.reason ?? 'TOKEN_INVALID', { rejectedToken, why: error.message });
     } else {
-      this.#failure = `: ${error.message}`;
+      this.#refusal = ` (one has refused the login: ${error.message})`;
       this.#lost({ avoid: true, error: new RpcError(error.message ?? 'error', error) });
     }
   }

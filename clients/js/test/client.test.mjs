@@ -63,6 +63,20 @@ test('a call that is refused until its deadline ends with that refusal, not with
   assert.ok(attempts > 1);
 });
 
+test('a node that is down does not hide why another one refuses the login', async (t) => {
+  const refusing = await listen(t, (socket) => {
+    socket.send(JSON.stringify({ method: 'hello', params: { nodeId: 'a', clusterId: 'c1', hasQuorum: true, wantsToken: true } }));
+    socket.on('message', (data) => socket.send(JSON.stringify({ id: JSON.parse(data).id, error: { code: 14, message: 'the clocks differ' } })));
+  });
+  const down = await listen(t, (socket) => socket.terminate());
+  const client = connect([refusing, down], { token: 't', backoffMinMs: 1 });
+  t.after(() => client.close());
+  const failures = [];
+  await new Promise((done) => { client.on('state', ({ state, error }) => state === 'waiting' && failures.push(error?.message) === 2 && done()); });
+  assert.deepEqual(failures, ['the clocks differ', undefined]);
+  await assert.rejects(client.call('Status', {}, { timeoutMs: 1 }), { reason: 'NOT_CONNECTED', message: /refused the login: the clocks differ/ });
+});
+
 test('a full buffer closes the subscription until the caller has caught up', async (t) => {
   const end = BUFFER_MESSAGES_MAX + 1;
   const { client, of } = await scripted(t, { end, burst: BUFFER_MESSAGES_MAX });

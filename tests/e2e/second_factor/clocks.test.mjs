@@ -46,6 +46,8 @@ test('a code or a session that cannot be checked is refused with the reason, and
   await shot(page, 'banner-clocks');
   await Promise.all([0, 1].map((index) => cluster.kill(index)));
   await banner.getByText('The connection is lost.').waitFor();
-  cluster.startAll();
+  cluster.startNode(0);
+  await banner.getByText('Too few servers are running.').waitFor();
+  for (const index of [1, 2]) cluster.startNode(index);
   await waitForText(page, 'meanwhile');
 });
