@@ -121,6 +121,7 @@ static bool take_step(struct step *step, struct record_key *key)
         const struct record_key prefix =
             is_last ? records_of_messages(step->at.life) : attention_key_of_channel(step->at.life);
         if (records_next(records, prefix, key, NULL) && clean_up(step, record_key_bytes(key))) {
+            record_skip_redundant_reactions(key);
             continue;
         }
         if (is_last) {

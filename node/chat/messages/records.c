@@ -4,6 +4,8 @@
 #include "base/check.h"
 #include "store/client_id.h"
 
+#include <string.h>
+
 enum { LIFE_OFFSET = 2, TARGET_OFFSET = 10 };
 
 /* Without the secret: replicas compare these keys, and converted stores may differ in theirs. */
@@ -26,6 +28,15 @@ struct record_key record_of_redundant_reaction(uint64_t life, uint64_t target_se
 {
     const struct client_id_digest id = digest_of(client_id, author_id);
     return RECORD_KEY(redundant_reaction_record, life, target_sequence, id.bytes);
+}
+
+void record_skip_redundant_reactions(struct record_key *position)
+{
+    struct key_parts parts;
+    if (record_key_parse(&redundant_reaction_record, record_key_bytes(position), &parts)) {
+        memset(position->data + position->size - CLIENT_ID_DIGEST_BYTES, 0xff,
+               CLIENT_ID_DIGEST_BYTES);
+    }
 }
 
 struct record_key record_of_reader(uint64_t life, struct bytes reader_id)

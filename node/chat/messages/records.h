@@ -42,6 +42,9 @@ RECORD_TYPE(redundant_reaction_record, struct bytes, uint64_t life, uint64_t tar
             const uint8_t *digest);
 struct record_key record_of_redundant_reaction(uint64_t life, uint64_t target_sequence,
                                                struct bytes author_id, struct bytes client_id);
+/* Moves a walk's position that is at such a record behind all of its message. Only the daily
+ * allowance limits their number. */
+void record_skip_redundant_reactions(struct record_key *position);
 /* How far somebody has read: a sequence. */
 RECORD_TYPE(read_mark_record, struct bytes, uint64_t life, const void *reader);
 struct record_key record_of_reader(uint64_t life, struct bytes reader_id);

@@ -234,6 +234,7 @@ static int walk_recipients(struct audience *audience, uint64_t life)
     int rc =
         chat_walk_records(audience->chat, &from, prefix, STEP_RECORDS, take_recipients, audience);
     audience->walk->is_done = audience->record_count < STEP_RECORDS;
+    record_skip_redundant_reactions(&audience->walk->key);
     return rc == ERR_CLOSED ? 0 : rc;
 }
 

@@ -7,6 +7,7 @@
 #include "chat/make_private/move.h"
 #include "chat/make_private/move_queries.h"
 #include "chat/messages/records.h"
+#include "chat/push/push_queries.h"
 #include "chat/record_codec.h"
 #include "chat/records/checker.h"
 #include "chat/records/record_queries.h"
@@ -394,6 +395,42 @@ static void test_who_is_added_during_the_cleanup_keeps_a_new_mention(void **stat
     fixture_close(&f);
 }
 
+static int count_notice(void *context, const struct reader_key *reader, uint64_t sequence)
+{
+    ++*(size_t *)context;
+    return 0;
+}
+
+static void test_redundant_reactions_delay_neither_notices_nor_the_cleanup(void **state)
+{
+    size_t steps[2] = {0}, notices[2] = {0}, cleanups[2];
+    for (int is_flooded = 0; is_flooded <= 1; is_flooded++) {
+        struct fixture f;
+        open_with_ann(&f);
+        DONE(&f, ((struct command){.kind = COMMAND_FINALIZE_12, .value = {"\14", 1}}));
+        struct command reaction = in_public(about("root", MESSAGE_REACTION, 1));
+        for (int i = 0; i <= is_flooded * 10 * MOVE_STEP_RECORDS; i++) {
+            char id[16];
+            snprintf(id, sizeof(id), "id%d", i);
+            reaction.client_message_id = bytes_of_text(id);
+            DONE(&f, reaction);
+        }
+        const struct channel_info channel = find_channel(&f, "open");
+        struct push_range range = {.end = 1};
+        for (struct push_audience_walk walk = {0}; !walk.is_done; steps[is_flooded]++) {
+            assert_int_equal(chat_walk_push_audience(f.chat, &channel, &range, &walk, count_notice,
+                                                     &notices[is_flooded]),
+                             0);
+        }
+        DONE(&f, MOVE(0));
+        cleanups[is_flooded] = clean_up(&f);
+        fixture_close(&f);
+    }
+    assert_true(notices[0] > 0 && notices[1] == notices[0]);
+    assert_in_range(steps[1], steps[0], steps[0] + 1);
+    assert_in_range(cleanups[1], cleanups[0], cleanups[0] + 1);
+}
+
 static void test_a_member_keeps_follows_and_items(void **state)
 {
     struct fixture f;
@@ -488,6 +525,7 @@ int main(void)
         cmocka_unit_test(test_a_repeated_move_finds_its_own_channel),
         cmocka_unit_test(test_who_was_left_out_loses_joins_follows_and_items_in_steps),
         cmocka_unit_test(test_who_is_added_during_the_cleanup_keeps_a_new_mention),
+        cmocka_unit_test(test_redundant_reactions_delay_neither_notices_nor_the_cleanup),
         cmocka_unit_test(test_a_member_keeps_follows_and_items),
         cmocka_unit_test(test_a_mention_of_a_large_group_is_withdrawn_in_one_pass),
         cmocka_unit_test(test_a_repair_replaces_a_former_id_that_leads_nowhere),
