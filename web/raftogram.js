@@ -1162,7 +1162,8 @@ export class Client {
       this.#rejections += 1;
       this.#askForToken(error.data?.reason ?? 'TOKEN_INVALID', { rejectedToken, why: error.message });
     } else {
-      this.#refusal = ` (one has refused the login: ${error.message})`;
+      this.#refusal = ` (earlier, one refused the login: ${error.message})`;
+      this.#failure = '';
       this.#lost({ avoid: true, error: new RpcError(error.message ?? 'error', error) });
     }
   }
