@@ -109,7 +109,11 @@ static const char *find_unknown_user(const struct work *work)
         if (strcmp(id, subject_of(work)) != 0) {
             buf_reset(&memory);
             rc = chat_find_account(work->dispatch->chat, bytes_of_text(id), &memory, &account);
-            rc = rc == 0 && (account.flags & ACCOUNT_IS_ERASED) != 0 ? ERR_NOT_FOUND : rc;
+            if (rc == ERR_NOT_FOUND && !dispatch_has_accounts(work->dispatch)) {
+                rc = 0; /* only an erased id is refused */
+            } else if (rc == 0 && (account.flags & ACCOUNT_IS_ERASED) != 0) {
+                rc = ERR_NOT_FOUND;
+            }
         }
     }
     buf_finish(&memory);

@@ -1,7 +1,7 @@
 // EraseUser: after Compact no file of a node, and no new backup, has anything of the person but the id.
 // Long: the quick tests have no time left for it.
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { Team, bearer, outcomeOf } from '../lib/accounts.mjs';
@@ -196,4 +196,22 @@ push: ${JSON.stringify(pushService.settings({ delay: '10m' }))}`,
     assert.notDeepEqual(filesWith(team.cluster.dir, '"EraseUser"').filter((path) => path.endsWith('.audit')), []);
     await run('verify');
   });
+});
+
+test('neither a bridge nor a node without accounts puts an erased account into a channel', async (t) => {
+  const team = await Team.create({ size: 1, auth: ROLES });
+  t.after(() => team.destroy());
+  const { cluster } = await team.start();
+  await team.join('eve');
+  await team.call(team.root, 'SetDisabled', { userId: 'eve', isDisabled: true });
+  await team.call(team.root, 'EraseUser', { userId: 'eve' });
+  const caller = bearer(team.issuer.token('relay', ['bridge', 'keeper']));
+  assert.equal(await outcomeOf(team.call(caller, 'JoinChannel', { channelId: 'a', readerId: 'eve' })), 'NOT_FOUND USER_NOT_FOUND');
+
+  const [node] = cluster.nodes;
+  await cluster.stopNode(node.index);
+  writeFileSync(node.configPath, cluster.config(node).replace(/^ {2}accounts:.*\n/m, ''));
+  await cluster.ready(cluster.startNode(node.index));
+  await assert.rejects(team.call(caller, 'CreatePrivateChannel', { memberIds: ['bob', 'eve'] }), /USER_NOT_FOUND.*"eve"/);
+  await team.call(caller, 'CreatePrivateChannel', { memberIds: ['bob'] });
 });
