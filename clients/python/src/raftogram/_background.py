@@ -2,6 +2,7 @@
 
 import asyncio
 import concurrent.futures
+import inspect
 import threading
 from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
@@ -29,10 +30,19 @@ class Background:
         except RuntimeError:
             work.close()
             raise
+        except KeyboardInterrupt:
+            # Only the loop's thread can tell whether it has got the coroutine. One that never starts gives a warning.
+            self.loop.call_soon_threadsafe(_close_unstarted, work)
+            raise
         try:
             return future.result()
         finally:
             future.cancel()
+
+
+def _close_unstarted(work: Coroutine[Any, Any, Any]) -> None:
+    if inspect.getcoroutinestate(work) == inspect.CORO_CREATED:
+        work.close()
 
 
 async def in_thread(function: Callable[[], T]) -> T:
