@@ -225,20 +225,6 @@ def test_ctrl_c_ends_a_consumer_and_keeps_its_mark(client, node):
     assert node.mark == 1
 
 
-def test_ctrl_c_just_before_a_wait_gives_no_warning(node):
-    program = start_program(
-        node,
-        "import asyncio\n"
-        "hand_over = asyncio.run_coroutine_threadsafe\n"
-        "def interrupt(*_): asyncio.run_coroutine_threadsafe = hand_over; raise KeyboardInterrupt\n"
-        "messages = client.consume('c', name='bot')\n"
-        "asyncio.run_coroutine_threadsafe = interrupt\n"
-        "next(messages)",
-    )
-    _, errors = program.communicate(timeout=PATIENCE_S)
-    assert errors.endswith("KeyboardInterrupt\n")
-
-
 def test_a_message_that_grpc_would_reject_fails_alone(client, node):
     node.may_store.clear()
     futures = [client.submit("c", "first")]

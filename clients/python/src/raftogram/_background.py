@@ -2,12 +2,14 @@
 
 import asyncio
 import concurrent.futures
-import inspect
 import threading
-from collections.abc import Callable, Coroutine
-from typing import Any, TypeVar
+from collections.abc import Awaitable, Callable
+from typing import ParamSpec, TypeVar
+
+from raftogram._future import InterruptibleFuture
 
 T = TypeVar("T")
+A = ParamSpec("A")
 
 
 class Background:
@@ -16,33 +18,46 @@ class Background:
         # A daemon thread does not keep the interpreter from exiting, and still runs during atexit.
         self._thread = threading.Thread(target=self.loop.run_forever, name="raftogram", daemon=True)
         self._thread.start()
-        self.run(asyncio.sleep(0))  # From here on, the loop counts as running.
+        self.run(asyncio.sleep, 0)  # From here on, the loop counts as running.
 
     def check_may_block(self) -> None:
         if threading.current_thread() is self._thread:
             raise RuntimeError("a future's callback must not wait for the client: it runs in the client's own thread")
 
-    def run(self, work: Coroutine[Any, Any, T]) -> T:
-        """Waits for a coroutine, and cancels it if the wait is interrupted."""
-        try:
-            self.check_may_block()
-            future = asyncio.run_coroutine_threadsafe(work, self.loop)
-        except RuntimeError:
-            work.close()
-            raise
-        except KeyboardInterrupt:
-            # Only the loop's thread can tell whether it has got the coroutine. One that never starts gives a warning.
-            self.loop.call_soon_threadsafe(_close_unstarted, work)
-            raise
-        try:
-            return future.result()
-        finally:
-            future.cancel()
+    def run(self, function: Callable[A, Awaitable[T]], /, *args: A.args, **kwargs: A.kwargs) -> T:
+        """Waits for an async function, and cancels it if the wait is interrupted.
 
+        The loop's thread calls it, so that an interrupt leaves no coroutine that was never awaited.
+        """
+        self.check_may_block()
+        future: InterruptibleFuture[T] = InterruptibleFuture()
+        task: asyncio.Task[T] | None = None
 
-def _close_unstarted(work: Coroutine[Any, Any, Any]) -> None:
-    if inspect.getcoroutinestate(work) == inspect.CORO_CREATED:
-        work.close()
+        async def call() -> T:
+            return await function(*args, **kwargs)
+
+        def start() -> None:
+            nonlocal task
+            task = self.loop.create_task(call())
+            task.add_done_callback(pass_on)
+
+        def pass_on(ended: asyncio.Task[T]) -> None:
+            nonlocal task
+            task = None  # Freeing a task runs a finalizer, which would swallow an interrupt in the caller's thread.
+            if ended.cancelled():
+                future.cancel()
+            elif (error := ended.exception()) is not None:
+                future.set_exception(error)
+            else:
+                future.set_result(ended.result())
+
+        try:
+            self.loop.call_soon_threadsafe(start)
+            future.exception()
+        except BaseException:
+            self.loop.call_soon_threadsafe(lambda: task and task.cancel())
+            raise
+        return future.result()
 
 
 async def in_thread(function: Callable[[], T]) -> T:

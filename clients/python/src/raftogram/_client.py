@@ -4,7 +4,7 @@ import concurrent.futures
 import contextlib
 import functools
 import time
-from collections.abc import Callable, Coroutine, Iterable, Iterator
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Iterator
 from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar, cast
 
 import grpc
@@ -18,6 +18,7 @@ from raftogram._consumer import BaseDelivery, Intake, close_timeout
 from raftogram._consumer_sources import Gap
 from raftogram._errors import CursorTrimmedError, Error
 from raftogram._feed import AsyncFeed
+from raftogram._future import InterruptibleFuture
 from raftogram._messages import Json, Kind, Message
 from raftogram._sender import Mentions, Sender
 from raftogram._stubs import StubChannel
@@ -34,8 +35,8 @@ def _background() -> Background:
     return _process.current().background
 
 
-def _run(work: Coroutine[Any, Any, T]) -> T:
-    return _background().run(work)
+def _run(function: Callable[A, Awaitable[T]], /, *args: A.args, **kwargs: A.kwargs) -> T:
+    return _background().run(function, *args, **kwargs)
 
 
 class _Feed(Generic[T]):
@@ -52,7 +53,7 @@ class _Feed(Generic[T]):
 
     def close(self) -> None:
         """Ends the iteration, also for a thread that is waiting for an item."""
-        _run(self._feed.close())
+        _run(self._feed.close)
 
     def _next(self, timeout: float | None) -> T:
         self._feed._cluster.check_process()
@@ -64,7 +65,7 @@ class _Feed(Generic[T]):
             except IndexError:
                 if is_late:
                     raise TimeoutError(f"no message within {timeout} s") from None
-            _run(self._feed._wait(None if deadline is None else deadline - time.monotonic()))
+            _run(self._feed._wait, None if deadline is None else deadline - time.monotonic())
             if not self._feed._collect():
                 raise StopIteration
             is_late = deadline is not None and time.monotonic() >= deadline
@@ -140,18 +141,22 @@ class Consumer:
     def __next__(self) -> Delivery:
         while True:
             self._intake.finish()
-            item = next(self._items)
-            if isinstance(item, Message):
-                delivery = Delivery(item, self._intake, self._sender)
-                self._intake.hold(item)
-                return delivery
+            item = self._items._next(None)  # An interrupt at the return of next() would lose it.
+            try:
+                if isinstance(item, Message):
+                    delivery = Delivery(item, self._intake, self._sender)
+                    self._intake.hold(item)
+                    return delivery
+            except BaseException:
+                self._intake._buffer.appendleft(item)
+                raise
             try:
                 if self._on_gap is not None:
                     self._on_gap(item)
                 elif isinstance(item, CursorTrimmedError):
                     raise item
             except BaseException as raised:
-                _run(self._intake.close_after(raised))
+                _run(self._intake.close_after, raised)
                 raise
             self._intake.hold(item)
 
@@ -159,11 +164,11 @@ class Consumer:
         return self
 
     def __exit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
-        _run(self._intake.close_after(raised))
+        _run(self._intake.close_after, raised)
 
     def close(self, timeout: float | None = None) -> None:
         """Ends the iteration and writes the read marks. The current message stays unfinished."""
-        _run(self._intake.close(timeout))
+        _run(self._intake.close, timeout)
 
 
 class Invocation(BaseInvocation):
@@ -173,7 +178,7 @@ class Invocation(BaseInvocation):
         self, text: str = "", *, buttons: Iterable[Button] = (), layout: Json = "", timeout: float | None = None
     ) -> int:
         """Sends a message that only the person sees."""
-        return _run(self._answer(self._request(self._step("answer"), text, buttons, layout), timeout))
+        return _run(self._answer, self._request(self._step("answer"), text, buttons, layout), timeout)
 
     def say(
         self,
@@ -185,43 +190,36 @@ class Invocation(BaseInvocation):
         timeout: float | None = None,
     ) -> int:
         """Sends to the channel, if the app may."""
-        return _run(self._say(self._request(self._step("say"), text, buttons, layout, is_streaming), timeout))
+        return _run(self._say, self._request(self._step("say"), text, buttons, layout, is_streaming), timeout)
 
     def update(
         self, text: str = "", *, buttons: Iterable[Button] = (), layout: Json = "", timeout: float | None = None
     ) -> int:
         """Replaces the text, the buttons and the layout of the pressed message."""
-        return _run(self._update(self._request(self._step("update"), text, buttons, layout), timeout))
+        return _run(self._update, self._request(self._step("update"), text, buttons, layout), timeout)
 
     def open_modal(self, view: Json, *, timeout: float | None = None) -> apps_pb2.View:
         """Works once, within 30 s of the interaction."""
-        return _run(self._set_view("OPEN", view, timeout))
+        return _run(self._set_view, "OPEN", view, timeout)
 
     def respond(self, operation: Response, content: Json = "", *, timeout: float | None = None) -> apps_pb2.View:
         """Changes the view that was used. REJECT takes errors by block id, and UPDATE and PUSH a view."""
-        return _run(self._set_view(operation, content, timeout))
+        return _run(self._set_view, operation, content, timeout)
 
 
 class App(BaseApp[Invocation, Delivery, object]):
     """The handlers for `Client.serve`. Each call runs in a thread of its own."""
 
 
-class _SendFuture(concurrent.futures.Future[int]):
+class _SendFuture(InterruptibleFuture[int]):
     def __init__(self) -> None:
         super().__init__()
         self._process = _process.current()
 
-    def result(self, timeout: float | None = None) -> int:
-        self._check_process()
-        return super().result(timeout)
-
-    def exception(self, timeout: float | None = None) -> BaseException | None:
-        self._check_process()
-        return super().exception(timeout)
-
-    def _check_process(self) -> None:
+    def _wait(self, timeout: float | None) -> None:
         if self._process is not _process.current() and not self.done():
             raise RuntimeError("this message was submitted before fork(): only the parent learns its result")
+        super()._wait(timeout)
 
     def cancel(self) -> bool:
         """Also wakes `concurrent.futures.wait`, which otherwise is an executor's job."""
@@ -248,7 +246,7 @@ def _blocking(
 ) -> Callable[Concatenate["Client", A], T]:
     @functools.wraps(method)
     def wrapper(self: "Client", /, *args: A.args, **kwargs: A.kwargs) -> T:
-        return _run(method(self._core, *args, **kwargs))
+        return _run(method, self._core, *args, **kwargs)
 
     return wrapper
 
@@ -291,7 +289,7 @@ class Client:
 
     def close(self, timeout: float | None = None) -> None:
         """Waits up to `timeout` for queued messages and read marks, then ends all other calls with ClosedError."""
-        _run(self._core.close(timeout))
+        _run(self._core.close, timeout)
 
     @property
     def grpc_channel(self) -> grpc.Channel:
@@ -374,7 +372,7 @@ class Client:
         subscription = self._core.subscribe(
             channel_id, after=after, live_only=live_only, cluster_id=cluster_id, timeout=timeout
         )
-        return Subscription(_run(subscription.__aenter__()))
+        return Subscription(_run(subscription.__aenter__))
 
     def consume(
         self,
@@ -395,7 +393,7 @@ class Client:
         With `inbox`, it reads only the mentions of `name` and the replies to it, and with `direct` also all that
         others write in its direct channels. `from_now` first marks all that there is as read.
         """
-        intake = _run(self._core._intake(channel_id, name, inbox, direct, from_now, timeout).__aenter__())
+        intake = _run(self._core._intake(channel_id, name, inbox, direct, from_now, timeout).__aenter__)
         return Consumer(self._core._session.sender, intake, on_gap)
 
     def serve(self, app: App, *, timeout: float | None = None) -> None:
@@ -408,7 +406,7 @@ class Client:
             server = AppServer(app, Invocation, Delivery, lambda run, it: in_thread(functools.partial(run, it)))
             await server.run(self._core._session, self._core._timeout_or_default(timeout))
 
-        _run(serve())
+        _run(serve)
 
     def stream_answer(
         self,
@@ -428,10 +426,10 @@ class Client:
         answer = Answer(self._core._cluster, channel_id, sequence, mentioned, self._core._timeout_or_default(timeout))
         try:
             for piece in pieces:
-                _run(answer.add(piece))
-            _run(answer.stop(layout))
+                _run(answer.add, piece)
+            _run(answer.stop, layout)
         except Exception as error:
-            if _run(answer.stop_after(error)):
+            if _run(answer.stop_after, error):
                 raise
             return False
         return True

@@ -168,9 +168,9 @@ class Intake(AsyncFeed[Message | Gap]):
             self._held = (item.channel_id, 0), item.first_sequence - 1
 
     def finish(self) -> None:
-        held, self._held = self._held, None
-        if held is not None:
+        if (held := self._held) is not None:
             self.marks.advance(*held)
+            self._held = None
 
     async def close(self, timeout: float | None = None) -> None:
         await super().close()

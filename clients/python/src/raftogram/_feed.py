@@ -30,6 +30,7 @@ class AsyncFeed(Generic[T]):
         self._batches = batches
         self._buffer: collections.deque[T] = collections.deque()
         self._fetch: asyncio.Task[Iterable[T] | Exception | None] | None = None
+        self._is_collected = False  # The fetch is kept, so that the event loop's thread frees it.
         self._is_started = False
         self._is_finished = False
 
@@ -73,9 +74,9 @@ class AsyncFeed(Generic[T]):
         if self._is_finished:
             return
         self._cluster.check_process()
-        if self._fetch is None:
+        if self._fetch is None or self._is_collected:
             self._cluster.check_usable()
-            self._fetch = self._cluster.spawn(_next_batch(self._batches))
+            self._fetch, self._is_collected = self._cluster.spawn(_next_batch(self._batches)), False
         await asyncio.wait([self._fetch], timeout=timeout)
 
     # A blocking client calls the next two in the thread that iterates.
@@ -83,16 +84,19 @@ class AsyncFeed(Generic[T]):
     def _collect(self) -> bool:
         """Buffers the batch, which may be empty, or raises the error that came instead. Returns False at the end."""
         fetch = self._fetch
-        if not self._is_finished and fetch is not None and fetch.done():
+        if not self._is_finished and not self._is_collected and fetch is not None and fetch.done():
             batch = ClosedError() if fetch.cancelled() else fetch.result()
-            if batch is None or isinstance(batch, Exception):
-                self._is_finished = True
             if isinstance(batch, Exception):
+                self._is_finished = True
                 raise batch
-            self._fetch, self._is_started = None, True
+            if batch is None:
+                self._is_finished = True
+            self._is_collected = self._is_started = True
             self._buffer.extend(batch or ())
         return not self._is_finished
 
     def _take(self) -> T:
         """Raises IndexError if the buffer is empty."""
-        return self._buffer.popleft()
+        item = self._buffer[0]
+        del self._buffer[0]  # An interrupt at the return of popleft() would lose it.
+        return item

@@ -44,8 +44,12 @@ class Marks:
                 return
             was_idle = not self._unwritten
             self._unwritten[place] = max(sequence, self._unwritten.get(place, 0))
-        if was_idle:
-            self._loop.call_soon_threadsafe(self._start)
+            if was_idle:
+                try:
+                    self._loop.call_soon_threadsafe(self._start)
+                except BaseException:  # After KeyboardInterrupt, no later mark would start the writer.
+                    self._loop.call_soon_threadsafe(self._start)
+                    raise
 
     async def store(self, marks: dict[Place, int], timeout: float) -> None:
         """Writes marks, and waits for them."""

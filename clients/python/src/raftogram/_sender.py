@@ -84,6 +84,7 @@ class Sender:
         self._batch_ceiling: float = _BATCH_MESSAGES_MAX  # of the limit; lowered by BATCH_TOO_LARGE
         self._progress = asyncio.Event()
         self._timer: asyncio.TimerHandle | None = None
+        self._task: asyncio.Task[None] | None = None
         self._lock = threading.Lock()  # for the attributes below
         self._queue: collections.deque[_Pending] = collections.deque()
         self._queue_bytes = 0
@@ -152,14 +153,19 @@ class Sender:
         with self._lock:
             if self._is_closed:
                 raise ClosedError()
-            self._queue.append(pending)
-            self._queue_bytes += pending.size
-            if pending.deadline < self._next_expiry:
-                self._next_expiry = pending.deadline
+            try:
+                self._queue_bytes += pending.size
+                self._queue.append(pending)
+                if pending.deadline < self._next_expiry:
+                    self._next_expiry = pending.deadline
+                    call_soon(self._set_timer)
+                if not self._is_running:
+                    self._is_running = True
+                    call_soon(self._start)
+            except BaseException:  # After KeyboardInterrupt, it is unknown which of the two the loop has got.
                 call_soon(self._set_timer)
-            if not self._is_running:
-                self._is_running = True
                 call_soon(self._start)
+                raise
             return len(self._queue) <= QUEUE_MESSAGES_MAX and self._queue_bytes <= QUEUE_BYTES_MAX
 
     async def flush(self) -> None:
@@ -189,8 +195,9 @@ class Sender:
             return [*self._batch, *self._queue]
 
     def _start(self) -> None:
-        if not self._is_closed:
-            self._cluster.spawn(self._run()).add_done_callback(self._stopped)
+        if not self._is_closed and (self._task is None or self._task.done()):
+            self._task = self._cluster.spawn(self._run())
+            self._task.add_done_callback(self._stopped)
 
     def _stopped(self, task: asyncio.Task[None]) -> None:
         """After a cancellation or an unexpected exception, the next message starts the task again."""

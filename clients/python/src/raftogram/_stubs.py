@@ -1,5 +1,6 @@
 """A stand-in for a gRPC channel, which gives the generated stubs the client's failover and token."""
 
+import operator
 import time
 from collections.abc import AsyncGenerator, Callable
 from typing import Any, NoReturn
@@ -26,7 +27,7 @@ def _unchanged(value: Any) -> Any:
 
 
 class StubChannel:
-    """`wait` and `iterate` turn a coroutine and a feed into what the caller of a stub gets.
+    """`wait` and `iterate` turn an async function with its arguments, and a feed, into what the caller of a stub gets.
 
     `cluster` is asked for each call, because a stub may outlive a fork or an event loop.
     """
@@ -35,7 +36,7 @@ class StubChannel:
         self,
         cluster: Callable[[], Cluster],
         timeout: float,
-        wait: Callable[[Any], Any] = _unchanged,
+        wait: Callable[..., Any] = operator.call,
         iterate: Callable[[AsyncFeed[Proto]], Any] = _unchanged,
     ) -> None:
         self._cluster = cluster
@@ -46,7 +47,7 @@ class StubChannel:
     def unary_unary(self, path: str, *codecs: object, **options: object) -> Callable[..., Any]:
         def invoke(request: Proto, timeout: float | None = None) -> Any:
             timeout = self._timeout if timeout is None else timeout
-            return self._wait(call(self._cluster(), path, request, _response_type(path, request), timeout))
+            return self._wait(call, self._cluster(), path, request, _response_type(path, request), timeout)
 
         return invoke
 

@@ -1,0 +1,50 @@
+"""A future for which KeyboardInterrupt is harmless at any point.
+
+CPython raises it when a Python function begins or a C function has returned. `threading.Condition` is written in
+Python, so its lock may stay held. The thread that completes the future would then block all clients.
+"""
+
+import _thread
+import concurrent.futures
+import math
+import threading
+import time
+from typing import TypeVar
+
+T = TypeVar("T")
+
+_SIGNAL_CHECK_S = 0.1  # A signal that arrives just before a wait does not end it.
+
+
+class _Latch(_thread.RLock):  # type: ignore[misc]
+    """Takes the place of a future's condition. Its `with` runs no Python code."""
+
+    def __init__(self) -> None:
+        self.gate = threading.Lock()
+        self.gate.acquire()
+
+    def notify_all(self) -> None:
+        self.gate.release()
+
+
+class InterruptibleFuture(concurrent.futures.Future[T]):
+    def __init__(self) -> None:
+        super().__init__()
+        self._condition = self._latch = _Latch()  # type: ignore[assignment]
+
+    def result(self, timeout: float | None = None) -> T:
+        self._wait(timeout)
+        return super().result()
+
+    def exception(self, timeout: float | None = None) -> BaseException | None:
+        self._wait(timeout)
+        return super().exception()
+
+    def _wait(self, timeout: float | None) -> None:
+        deadline = math.inf if timeout is None else time.monotonic() + timeout
+        while not self.done():
+            left = deadline - time.monotonic()
+            if left <= 0:
+                raise TimeoutError
+            if self._latch.gate.acquire(timeout=min(left, _SIGNAL_CHECK_S)):
+                self._latch.gate.release()  # for other waiting threads

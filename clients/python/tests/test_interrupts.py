@@ -1,0 +1,133 @@
+"""Ctrl-C at each point of a blocking call, in a program that catches it and goes on."""
+
+import os
+import pathlib
+import subprocess
+import sys
+
+import pytest
+from conftest import PATIENCE_S
+
+import raftogram
+
+# CPython runs signal handlers when a Python function begins, and when a C function has returned.
+PRELUDE = """
+import gc, itertools, sys, raftogram
+gc.disable()  # Python swallows an interrupt in a finalizer.
+client = raftogram.Client(sys.argv[1])
+client.flush()
+
+def interrupt_at(point, call):
+    '''Returns whether the call had that many points, and its result if not.'''
+    left = point
+    def count(frame, event, _):
+        nonlocal left
+        if event in ("call", "c_return") and (left := left - 1) == 0:
+            raise KeyboardInterrupt
+    try:
+        sys.setprofile(count)
+        result = call()
+        left = -1
+        return False, result
+    except KeyboardInterrupt:
+        return True, None
+    finally:
+        left = -1
+        sys.setprofile(None)
+"""
+
+
+def run(node, body):
+    """A program of its own, because a failure may stop the thread that all clients share."""
+    environment = {**os.environ, "PYTHONPATH": str(pathlib.Path(raftogram.__file__).parent.parent)}
+    command = [sys.executable, "-c", PRELUDE + body, node.address]
+    ended = subprocess.run(command, env=environment, text=True, capture_output=True, timeout=PATIENCE_S, check=False)
+    assert (ended.stderr, ended.returncode) == ("", 0)
+    return int(ended.stdout)
+
+
+@pytest.mark.parametrize(
+    "call", ["client.send('c', 'x')", "client.submit('c', 'x').result()", "client.flush()", "message.reply('x')"]
+)
+def test_the_client_still_sends(node, call):
+    node.payloads.append(b"first")
+    points = run(
+        node,
+        f"""
+message = next(client.consume('c', name='bot'))
+for point in itertools.count(1):
+    is_interrupted, _ = interrupt_at(point, lambda: {call})
+    client.send('c', f'after {{point}}')
+    client.flush()
+    if not is_interrupted:
+        break
+print(point)
+""",
+    )
+    assert points > 10
+    assert [each for each in node.payloads[1:] if each != b"x"] == [b"after %d" % n for n in range(1, points + 1)]
+
+
+@pytest.mark.parametrize("feed", ["client.subscribe('c')", "client.consume('c', name='bot')"])
+def test_a_reader_still_gets_each_message(node, feed):
+    points = run(
+        node,
+        f"""
+with {feed} as feed:
+    for point in itertools.count(1):
+        sequence = client.send('c', 'x')
+        is_interrupted, message = interrupt_at(point, feed.__next__)
+        if is_interrupted:
+            last = client.send('c', 'x')
+            assert [next(feed).sequence, next(feed).sequence] == [sequence, last], point
+        else:
+            assert message.sequence == sequence
+            break
+print(point)
+""",
+    )
+    assert points > 10
+
+
+def test_later_marks_are_written_while_the_consumer_is_open(node):
+    points = run(
+        node,
+        """
+from raftogram.v1 import messaging_pb2, messaging_pb2_grpc
+stub = messaging_pb2_grpc.MessengerStub(client.grpc_channel)
+for point in itertools.count(1):
+    sequence = client.send('c', 'x')
+    with client.consume('c', name='bot') as consumer:
+        message = next(consumer)
+        is_interrupted, _ = interrupt_at(point, message.ack)
+        message.ack()
+        while stub.MarkRead(messaging_pb2.MarkReadRequest()).sequence < sequence:
+            pass
+    if not is_interrupted:
+        break
+print(point)
+""",
+    )
+    assert points > 3
+
+
+def test_a_signal_that_does_not_wake_the_wait_still_ends_it(node):
+    """That is one that arrives just before the wait, or in another thread."""
+    body = """
+import _thread, signal, threading
+signal.signal(signal.SIGINT, signal.default_int_handler)
+feed = client.subscribe('c', live_only=True)
+def interrupt_the_wait():
+    frames = sys._current_frames
+    while "wait" not in frames()[threading.main_thread().ident].f_code.co_name or not is_reading:
+        pass
+    _thread.interrupt_main()
+is_reading = False
+threading.Thread(target=interrupt_the_wait).start()
+try:
+    is_reading = True
+    next(feed)
+except KeyboardInterrupt:
+    print(1)
+"""
+    assert run(node, body) == 1
