@@ -74,7 +74,7 @@ test('a node that is down does not hide why another one refuses the login', asyn
   const failures = [];
   await new Promise((done) => { client.on('state', ({ state, error }) => state === 'waiting' && failures.push(error?.message) === 2 && done()); });
   assert.deepEqual(failures, ['the clocks differ', undefined]);
-  await assert.rejects(client.call('Status', {}, { timeoutMs: 1 }), { reason: 'NOT_CONNECTED', message: /refused the login: the clocks differ/ });
+  await assert.rejects(client.call('Status', {}, { timeoutMs: 1 }), { reason: 'NOT_CONNECTED', message: /earlier, one refused the login: the clocks differ/ });
 });
 
 test('a full buffer closes the subscription until the caller has caught up', async (t) => {

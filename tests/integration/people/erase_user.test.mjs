@@ -213,5 +213,7 @@ test('neither a bridge nor a node without accounts puts an erased account into a
   writeFileSync(node.configPath, cluster.config(node).replace(/^ {2}accounts:.*\n/m, ''));
   await cluster.ready(cluster.startNode(node.index));
   await assert.rejects(team.call(caller, 'CreatePrivateChannel', { memberIds: ['bob', 'eve'] }), /USER_NOT_FOUND.*"eve"/);
-  await team.call(caller, 'CreatePrivateChannel', { memberIds: ['bob'] });
+  await assert.rejects(team.call(caller, 'OpenDirect', { userIds: ['eve'] }), /USER_NOT_FOUND.*"eve"/);
+  const { channel } = await team.call(caller, 'CreatePrivateChannel', { memberIds: ['bob'] });
+  await assert.rejects(team.call(caller, 'AddChannelMembers', { channelId: channel.channelId, userIds: ['eve'] }), /USER_NOT_FOUND.*"eve"/);
 });
