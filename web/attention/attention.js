@@ -37,6 +37,7 @@ const withQuietWarnings = onDemand(() => import('./mention_warnings.js'), { shee
 const withFirstVisit = onDemand(() => import('./first_visit.js'), { isOptional: true });
 
 const REFRESH_MS = 60000; // the cluster announces neither preferences nor pins
+const ANNOUNCE_AGAIN_MS = 1000; // a watch merges the changes of 250 ms
 const SAVED_MAX = 200; // of an account's 256 preferences
 const MANY = 10; // people, from whom on @channel needs a confirmation
 export const SAVED = 'web.saved/'; // the key of a saved message, before "SEQUENCE/CHANNEL"; its value is a time
@@ -47,6 +48,7 @@ export class Attention {
   /** @type {(item: import('../store/overrides.js').Item) => void} "Mark all as read" is about to clear it */
   onCleared = () => {};
   #isRefused = signal(false);
+  #announcement = 0; // a timer
   #writes = 0; // a list that was asked for before a write is out of date
   #savedTimes = derive(() => {
     const times = new Map([...this.preferences].filter(([key]) => key.startsWith(SAVED)));
@@ -149,6 +151,19 @@ export class Attention {
       this.#writes += 1;
     }
     this.preferences.set(key, value || undefined);
+  }
+
+  /**
+   * Makes the account's other tabs read the preferences and the scheduled messages: their watches repeat the row of a
+   * channel whose mark does not move. A change of that channel at the same time hides this, so it is done twice.
+   * @param {string | undefined} channelId a listed one
+   */
+  announce(channelId = this.parts.channels.sorted.at(-1)?.channelId) {
+    if (!channelId) return;
+    const mark = () => this.parts.client.call('MarkRead', { channelId, sequence: 0 }).catch(() => {}); // they also poll
+    mark();
+    clearTimeout(this.#announcement);
+    this.#announcement = window.setTimeout(mark, ANNOUNCE_AGAIN_MS);
   }
 
   /**

@@ -71,11 +71,8 @@ export class ScheduledList {
     if (waitMs < HOUR_MS) this.#timer = window.setTimeout(() => this.load(), waitMs + LEAD_MS);
   }
 
-  /** The cluster does not announce the list. It announces a read mark, even one that stays, and other devices then poll. */
   changed() {
-    const { client, channels } = this.#parts;
-    const channel = channels.sorted.at(-1);
-    if (channel) client.call('MarkRead', { channelId: channel.channelId, sequence: 0 }).catch(() => {});
+    this.#parts.attention.announce();
     return this.load();
   }
 

@@ -77,7 +77,5 @@ export async function storeOverrides({ client, channels, attention, sidebar }, {
       sidebar.tell(t('Your account cannot store more unread marks. Conversations stay unread in this browser only.'));
     }
   }
-  // Preferences are not announced, but a mark is, even one that does not move.
-  const [channelId] = entries.find(([id]) => channels.isListed(id)) ?? [channels.sorted.at(-1)?.channelId];
-  client.call('MarkRead', { channelId, sequence: 0 }).catch(() => {}); // the other devices also poll
+  attention.announce(entries.find(([id]) => channels.isListed(id))?.[0]);
 }

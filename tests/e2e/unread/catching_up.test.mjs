@@ -163,8 +163,13 @@ test('"Mark as unread" reaches the other device, even if that shows the message'
 test('an undo without a connection loses nothing', async () => {
   await fill('c05', 1, { targetSequence: 1, inThread: true });
   await fill('c06', 1, { text: '@ann look' });
-  let [link, isCut] = [null, false];
-  await laptop.routeWebSocket(/\/ws$/, (socket) => (isCut ? socket.close() : (link = socket).connectToServer()));
+  let [link, isCut, announcements] = [null, false, 0];
+  await laptop.routeWebSocket(/\/ws$/, (socket) => {
+    if (isCut) return socket.close();
+    const server = (link = socket).connectToServer();
+    // The phone misses the first announcement, as it does if its watch merges that with the mark before it.
+    return socket.onMessage((frame) => (/"MarkRead".*"sequence":0\b/.test(frame) && (announcements += 1) === 1) || server.send(frame));
+  });
   await laptop.reload();
   await see(laptop, '#cluster-sign', 'Connected');
   await shows('2 1 c06 @1 1');
