@@ -19,6 +19,7 @@ client.flush()
 
 def interrupt_at(point, call):
     '''Returns whether the call had that many points, and its result if not.'''
+    global calls_completed
     left = point
     def count(frame, event, _):
         nonlocal left
@@ -28,12 +29,17 @@ def interrupt_at(point, call):
         sys.setprofile(count)
         result = call()
         left = -1
+        calls_completed += 1
         return False, result
     except KeyboardInterrupt:
+        calls_completed = 0
         return True, None
     finally:
         left = -1
         sys.setprofile(None)
+
+calls_completed = 0  # in a row. A call whose result is ready at once has fewer points.
+points = itertools.takewhile(lambda _: calls_completed < 5, itertools.count(1))
 """
 
 
@@ -41,7 +47,8 @@ def run(node, body):
     """A program of its own, because a failure may stop the thread that all clients share."""
     environment = {**os.environ, "PYTHONPATH": str(pathlib.Path(raftogram.__file__).parent.parent)}
     command = [sys.executable, "-c", PRELUDE + body, node.address]
-    ended = subprocess.run(command, env=environment, text=True, capture_output=True, timeout=PATIENCE_S, check=False)
+    timeout = 3 * PATIENCE_S
+    ended = subprocess.run(command, env=environment, text=True, capture_output=True, timeout=timeout, check=False)
     assert (ended.stderr, ended.returncode) == ("", 0)
     return int(ended.stdout)
 
@@ -55,16 +62,14 @@ def test_the_client_still_sends(node, call):
         node,
         f"""
 message = next(client.consume('c', name='bot'))
-for point in itertools.count(1):
-    is_interrupted, _ = interrupt_at(point, lambda: {call})
+for point in points:
+    interrupt_at(point, lambda: {call})
     client.send('c', f'after {{point}}')
     client.flush()
-    if not is_interrupted:
-        break
 print(point)
 """,
     )
-    assert points > 10
+    assert points > 15
     assert [each for each in node.payloads[1:] if each != b"x"] == [b"after %d" % n for n in range(1, points + 1)]
 
 
@@ -74,7 +79,7 @@ def test_a_reader_still_gets_each_message(node, feed):
         node,
         f"""
 with {feed} as feed:
-    for point in itertools.count(1):
+    for point in points:
         sequence = client.send('c', 'x')
         is_interrupted, message = interrupt_at(point, feed.__next__)
         if is_interrupted:
@@ -82,11 +87,10 @@ with {feed} as feed:
             assert [next(feed).sequence, next(feed).sequence] == [sequence, last], point
         else:
             assert message.sequence == sequence
-            break
 print(point)
 """,
     )
-    assert points > 10
+    assert points > 15
 
 
 def test_later_marks_are_written_while_the_consumer_is_open(node):
@@ -95,20 +99,18 @@ def test_later_marks_are_written_while_the_consumer_is_open(node):
         """
 from raftogram.v1 import messaging_pb2, messaging_pb2_grpc
 stub = messaging_pb2_grpc.MessengerStub(client.grpc_channel)
-for point in itertools.count(1):
+for point in points:
     sequence = client.send('c', 'x')
     with client.consume('c', name='bot') as consumer:
         message = next(consumer)
-        is_interrupted, _ = interrupt_at(point, message.ack)
+        interrupt_at(point, message.ack)
         message.ack()
         while stub.MarkRead(messaging_pb2.MarkReadRequest()).sequence < sequence:
             pass
-    if not is_interrupted:
-        break
 print(point)
 """,
     )
-    assert points > 3
+    assert points > 8
 
 
 def test_a_signal_that_does_not_wake_the_wait_still_ends_it(node):

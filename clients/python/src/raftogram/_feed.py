@@ -66,6 +66,7 @@ class AsyncFeed(Generic[T]):
         if (fetch := self._fetch) is not None:
             if fetch.cancel():
                 await asyncio.wait([fetch])
+            self._fetch = None
         with contextlib.suppress(RuntimeError):  # Another task is closing it already.
             await self._batches.aclose()
 

@@ -6,6 +6,7 @@ Python, so its lock may stay held. The thread that completes the future would th
 
 import _thread
 import concurrent.futures
+import contextlib
 import math
 import threading
 import time
@@ -14,6 +15,12 @@ from typing import TypeVar
 T = TypeVar("T")
 
 _SIGNAL_CHECK_S = 0.1  # A signal that arrives just before a wait does not end it.
+
+
+def release_if_held(lock: _thread.RLock) -> None:
+    """For an exception from a `with`. Python 3.14 can raise an interrupt once it has the lock, but before the block."""
+    with contextlib.suppress(RuntimeError):
+        lock.release()
 
 
 class _Latch(_thread.RLock):  # type: ignore[misc]
@@ -32,13 +39,24 @@ class InterruptibleFuture(concurrent.futures.Future[T]):
         super().__init__()
         self._condition = self._latch = _Latch()  # type: ignore[assignment]
 
+    def done(self) -> bool:
+        return self._state not in ("PENDING", "RUNNING")
+
     def result(self, timeout: float | None = None) -> T:
         self._wait(timeout)
-        return super().result()
+        try:
+            return super().result()
+        except BaseException:
+            release_if_held(self._latch)
+            raise
 
     def exception(self, timeout: float | None = None) -> BaseException | None:
         self._wait(timeout)
-        return super().exception()
+        try:
+            return super().exception()
+        except BaseException:
+            release_if_held(self._latch)
+            raise
 
     def _wait(self, timeout: float | None) -> None:
         deadline = math.inf if timeout is None else time.monotonic() + timeout

@@ -6,6 +6,7 @@ import threading
 from raftogram._calls import MESSENGER, call
 from raftogram._cluster import Cluster
 from raftogram._errors import ClosedError, ClusterChangedError, DeadlineExceededError, Error
+from raftogram._future import release_if_held
 from raftogram._messages import InboxItem, Message
 from raftogram._retry import log
 from raftogram.v1 import messaging_pb2 as pb
@@ -33,23 +34,24 @@ class Marks:
         self._loop = asyncio.get_running_loop()
         self._writer: asyncio.Task[None] | None = None
         self._failure: Error | None = None
-        self._lock = threading.Lock()  # for the attributes below
+        self._lock = threading.RLock()  # for the attributes below
         self._unwritten: dict[Place, int] = {}
         self._is_closed = False
 
     def advance(self, place: Place, sequence: int) -> None:
         self._cluster.check_process()
-        with self._lock:
-            if self._is_closed:
-                return
-            was_idle = not self._unwritten
-            self._unwritten[place] = max(sequence, self._unwritten.get(place, 0))
+        try:
+            with self._lock:
+                if self._is_closed:
+                    return
+                was_idle = not self._unwritten
+                self._unwritten[place] = max(sequence, self._unwritten.get(place, 0))
             if was_idle:
-                try:
-                    self._loop.call_soon_threadsafe(self._start)
-                except BaseException:  # After KeyboardInterrupt, no later mark would start the writer.
-                    self._loop.call_soon_threadsafe(self._start)
-                    raise
+                self._loop.call_soon_threadsafe(self._start)
+        except BaseException:  # After KeyboardInterrupt, no later mark would start the writer.
+            release_if_held(self._lock)
+            self._loop.call_soon_threadsafe(self._start)
+            raise
 
     async def store(self, marks: dict[Place, int], timeout: float) -> None:
         """Writes marks, and waits for them."""

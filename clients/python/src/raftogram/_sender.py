@@ -18,6 +18,7 @@ from grpc import StatusCode
 from raftogram._calls import MESSENGER
 from raftogram._cluster import Cluster, Link
 from raftogram._errors import ClosedError, DeadlineExceededError, Error, InvalidArgumentError, may_be_stored
+from raftogram._future import release_if_held
 from raftogram._messages import Json, Kind, by_name, json_of
 from raftogram._retry import Retry, log
 from raftogram.v1 import messaging_pb2 as pb
@@ -85,7 +86,7 @@ class Sender:
         self._progress = asyncio.Event()
         self._timer: asyncio.TimerHandle | None = None
         self._task: asyncio.Task[None] | None = None
-        self._lock = threading.Lock()  # for the attributes below
+        self._lock = threading.RLock()  # for the attributes below
         self._queue: collections.deque[_Pending] = collections.deque()
         self._queue_bytes = 0
         self._next_expiry = math.inf
@@ -150,10 +151,10 @@ class Sender:
             pending.fail(InvalidArgumentError(message, StatusCode.INVALID_ARGUMENT, "PAYLOAD_TOO_LARGE"))
             return True
         call_soon = loop.call_soon if isinstance(future, asyncio.Future) else loop.call_soon_threadsafe
-        with self._lock:
-            if self._is_closed:
-                raise ClosedError()
-            try:
+        try:
+            with self._lock:
+                if self._is_closed:
+                    raise ClosedError()
                 self._queue_bytes += pending.size
                 self._queue.append(pending)
                 if pending.deadline < self._next_expiry:
@@ -162,11 +163,12 @@ class Sender:
                 if not self._is_running:
                     self._is_running = True
                     call_soon(self._start)
-            except BaseException:  # After KeyboardInterrupt, it is unknown which of the two the loop has got.
-                call_soon(self._set_timer)
-                call_soon(self._start)
-                raise
-            return len(self._queue) <= QUEUE_MESSAGES_MAX and self._queue_bytes <= QUEUE_BYTES_MAX
+                return len(self._queue) <= QUEUE_MESSAGES_MAX and self._queue_bytes <= QUEUE_BYTES_MAX
+        except BaseException:  # After KeyboardInterrupt, it is unknown which of the two the loop has got.
+            release_if_held(self._lock)
+            call_soon(self._set_timer)
+            call_soon(self._start)
+            raise
 
     async def flush(self) -> None:
         with self._lock:
