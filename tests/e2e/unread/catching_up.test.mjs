@@ -187,6 +187,7 @@ test('an undo without a connection loses nothing', async () => {
   await laptop.dispatchEvent('#banner-button', 'click');
   await laptop.waitForFunction(() => !localStorage['raftogram.@ann/actions']);
   await until('the mark', async () => await unreadIn('c06') === 0);
+  await until('the second announcement', () => announcements >= 2);
   await shows('2 1 c06 @1 1');
 });
 
