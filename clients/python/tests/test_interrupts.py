@@ -54,7 +54,13 @@ def run(node, body):
 
 
 @pytest.mark.parametrize(
-    "call", ["client.send('c', 'x')", "client.submit('c', 'x').result()", "client.flush()", "message.reply('x')"]
+    "call",
+    [
+        "client.send('c', 'x')",
+        "client.flush()",
+        "message.reply('x')",
+        *(f"client.submit('c', 'x').{use}" for use in ("result()", "cancel()", "cancelled()", "add_done_callback(id)")),
+    ],
 )
 def test_the_client_still_sends(node, call):
     node.payloads.append(b"first")

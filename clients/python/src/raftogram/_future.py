@@ -7,12 +7,15 @@ Python, so its lock may stay held. The thread that completes the future would th
 import _thread
 import concurrent.futures
 import contextlib
+import functools
 import math
 import threading
 import time
+from collections.abc import Callable
 from typing import TypeVar
 
 T = TypeVar("T")
+R = TypeVar("R")
 
 _SIGNAL_CHECK_S = 0.1  # A signal that arrives just before a wait does not end it.
 
@@ -44,16 +47,30 @@ class InterruptibleFuture(concurrent.futures.Future[T]):
 
     def result(self, timeout: float | None = None) -> T:
         self._wait(timeout)
-        try:
-            return super().result()
-        except BaseException:
-            release_if_held(self._latch)
-            raise
+        return self._locking(super().result)
 
     def exception(self, timeout: float | None = None) -> BaseException | None:
         self._wait(timeout)
+        return self._locking(super().exception)
+
+    def running(self) -> bool:
+        return self._locking(super().running)
+
+    def cancel(self) -> bool:
+        return self._locking(super().cancel)
+
+    def cancelled(self) -> bool:
+        return self._locking(super().cancelled)
+
+    def set_running_or_notify_cancel(self) -> bool:
+        return self._locking(super().set_running_or_notify_cancel)
+
+    def add_done_callback(self, fn: Callable[[concurrent.futures.Future[T]], object]) -> None:
+        self._locking(functools.partial(super().add_done_callback, fn))
+
+    def _locking(self, method: Callable[[], R]) -> R:
         try:
-            return super().exception()
+            return method()
         except BaseException:
             release_if_held(self._latch)
             raise
