@@ -1,4 +1,4 @@
-"""A future for which KeyboardInterrupt is harmless at any point.
+"""A future whose own methods survive KeyboardInterrupt. `concurrent.futures.wait` and `as_completed` may not.
 
 CPython raises it when a Python function begins or a C function has returned. `threading.Condition` is written in
 Python, so its lock may stay held. The thread that completes the future would then block all clients.
