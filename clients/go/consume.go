@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"sync/atomic"
 
 	"example.com/raftogram/clients/go/pb"
 	"google.golang.org/grpc/codes"
@@ -49,7 +48,7 @@ type Delivery struct {
 	consumer *consumer
 	place    place
 	firstID  string // of its channel
-	replies  atomic.Uint64
+	replies  steps
 }
 
 // Mentions reports whether this is someone else's message of the kind [KindMessage] that mentions the consumer's name.
@@ -67,6 +66,7 @@ func (d *Delivery) Mentions() bool {
 
 // Reply sends a reply, and returns its sequence. Its ID depends only on the consumer's name, the message and the number
 // of replies to it so far. If the message is delivered again after a crash, its replies are therefore not stored twice.
+// Neither is a reply that repeats a failed one, with nothing else in between.
 // If the cluster has been restored since the message was read, the error is a [*ClusterChangedError].
 //
 // The reasons CHANNEL_ARCHIVED and CHANNEL_RESTRICTED, and in the inbox also FORBIDDEN, finish the message, whatever the
@@ -86,11 +86,13 @@ func (d *Delivery) ReplyInThread(ctx context.Context, payload []byte) (uint64, e
 func (d *Delivery) ReplyWith(ctx context.Context, reply Outgoing) (uint64, error) {
 	name := d.consumer.Name
 	reply.Channel, reply.Author, reply.Target = d.Channel, name, d.Sequence
-	reply.ID = replyID(name, d.firstID, d.Sequence, fmt.Sprint(d.replies.Add(1)))
 	if d.Kind != KindMessage { // No other kind can be the target of a reply.
 		reply.Target, reply.InThread, reply.AlsoInChannel = 0, false, false
 	}
-	sequence, err := d.consumer.client.send(ctx, reply, d.consumer.clusterID).Wait()
+	sequence, err := takeStep(&d.replies, reply, func(number uint64) (uint64, error) {
+		reply.ID = replyID(name, d.firstID, d.Sequence, fmt.Sprint(number))
+		return d.consumer.client.send(ctx, reply, d.consumer.clusterID).Wait()
+	})
 	if err == nil {
 		return sequence, nil
 	}

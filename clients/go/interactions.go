@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"sync/atomic"
 
 	"example.com/raftogram/clients/go/pb"
 	"google.golang.org/grpc/codes"
@@ -82,7 +81,7 @@ type Invocation struct {
 	Message *Message // of a message shortcut
 
 	delivery                      *Delivery
-	answers, says, updates, views atomic.Uint64
+	answers, says, updates, views steps
 }
 
 func invocationOf(ctx context.Context, d *Delivery) (*Invocation, error) {
@@ -121,7 +120,9 @@ func (i *Invocation) Answer(ctx context.Context, text string, buttons ...*Button
 
 // AnswerWith is like [Invocation.Answer], for a message with more, such as a Layout. It sets the place and the ID.
 func (i *Invocation) AnswerWith(ctx context.Context, message Outgoing) (uint64, error) {
-	return i.answer(ctx, fmt.Sprint("answer ", i.answers.Add(1)), message)
+	return takeStep(&i.answers, message, func(number uint64) (uint64, error) {
+		return i.answer(ctx, fmt.Sprint("answer ", number), message)
+	})
 }
 
 func (i *Invocation) answer(ctx context.Context, step string, message Outgoing) (uint64, error) {
@@ -153,7 +154,9 @@ func (i *Invocation) SayWith(ctx context.Context, message Outgoing) (uint64, err
 	if i.Thread != 0 && message.Target == 0 {
 		message.Target, message.InThread = i.Thread, true
 	}
-	return i.send(ctx, fmt.Sprint("say ", i.says.Add(1)), message)
+	return takeStep(&i.says, message, func(number uint64) (uint64, error) {
+		return i.send(ctx, fmt.Sprint("say ", number), message)
+	})
 }
 
 // Update replaces the text and the buttons of the pressed message.
@@ -167,7 +170,9 @@ func (i *Invocation) UpdateWith(ctx context.Context, edit Outgoing) (uint64, err
 		return 0, invalid("Update is for presses and elements: nothing else has a message of the app").because("INVALID_FIELD")
 	}
 	edit.Channel, edit.Kind, edit.Target = i.PressedChannel, KindEdit, i.Sequence
-	return i.send(ctx, fmt.Sprint("update ", i.updates.Add(1)), edit)
+	return takeStep(&i.updates, edit, func(number uint64) (uint64, error) {
+		return i.send(ctx, fmt.Sprint("update ", number), edit)
+	})
 }
 
 func (i *Invocation) send(ctx context.Context, step string, message Outgoing) (uint64, error) {

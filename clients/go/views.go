@@ -43,13 +43,16 @@ func (i *Invocation) Respond(ctx context.Context, operation pb.SetViewRequest_Op
 	d, k := i.delivery, i.delivery.consumer
 	request := &pb.SetViewRequest{
 		Operation: operation, Trigger: &pb.InteractionResponse{ChannelId: d.Channel, Sequence: d.Sequence},
-		Content: content, RequestId: replyID(k.Name, d.Channel, d.Sequence, fmt.Sprint("view ", i.views.Add(1))),
+		Content: content,
 	}
 	if operation == ModalReject {
 		request.Content, request.Errors = "", content
 	}
-	response, err := pb.NewAppsClient(k.client).SetView(inCluster(ctx, k.clusterID), request)
-	return response.GetView(), err
+	return takeStep(&i.views, []any{operation, content}, func(number uint64) (*View, error) {
+		request.RequestId = replyID(k.Name, d.Channel, d.Sequence, fmt.Sprint("view ", number))
+		response, err := pb.NewAppsClient(k.client).SetView(inCluster(ctx, k.clusterID), request)
+		return response.GetView(), err
+	})
 }
 
 // load sets Values, View and Message. It reports false if they are gone.

@@ -117,9 +117,9 @@ describe('apps', () => {
       assert.deepEqual([app.messages.length, app.events.filter(({ failure }) => failure).length], [2, 1]);
       assert.equal(invocations(app).some(({ text }) => flood.includes(text)), false);
 
-      // After a crash, the unfinished command comes again, and its answer is not stored twice.
+      // After a crash, the unfinished command comes again, and its answer is not stored twice, even if a first call fails.
       await doomed.kill();
-      const next = await serve(bot, bot, { hang: [{ step: 'answer', text: 'begun' }, { step: 'answer', text: 'ended' }], idle: [] });
+      const next = await serve(bot, bot, { hang: [{ step: 'answer', text: 'begun' }, { step: 'answer', text: 'ended' }], idle: [] }, {}, { failFirst: true });
       await next.until('the flood', () => invocations(next).at(-1)?.text === flood.at(-1));
       assert.deepEqual(invocations(next).flatMap(({ text }) => text ?? []), flood);
       assert.deepEqual((await from(bot, bob, pressed.channel)).map(({ text }) => text), ['begun', 'ended']);

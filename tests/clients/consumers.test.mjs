@@ -37,7 +37,7 @@ describe('a consumer', { concurrency: 4 }, () => {
   }
 
   for (const [kind, isOfAll] of [['of one channel', false], ['of all channels', true]]) {
-    scene.test(`${kind} does not answer twice after kill -9`, async (driver) => {
+    scene.test(`${kind} does not answer twice after kill -9, or when it repeats a failed reply`, async (driver) => {
       const subject = scene.name('bot');
       const channel = await scene.privateChannel(subject);
       await scene.say(channel, `@${subject} ping`);
@@ -46,7 +46,7 @@ describe('a consumer', { concurrency: 4 }, () => {
       const doomed = new Driver(driver.name);
       let first;
       try {
-        first = (await scene.connect(doomed, { subject, role: 'guest' })).start('consume', { ...fields, step: true });
+        first = (await scene.connect(doomed, { subject, role: 'guest' })).start('consume', { ...fields, step: true, failFirst: true });
         await first.received(`@${subject} ping`);
       } finally {
         await doomed.kill();

@@ -5,6 +5,7 @@ import { Consumer, fieldsOf } from './consumer.js';
 import { encoded } from './encoding.js';
 import { Lanes } from './lanes.js';
 import { isLost } from './marks.js';
+import { Steps } from './steps.js';
 import { persist } from './waiting.js';
 
 /**
@@ -71,7 +72,7 @@ async function invocationOf(reader, directId, message, interaction) {
   const { type = '', command } = interaction;
   const details = JSON.parse(interaction.details || '{}');
   const isPress = type ? type === 'element' : !command;
-  const counts = { answer: 0, say: 0, update: 0, view: 0 };
+  const steps = { answer: new Steps(), say: new Steps(), update: new Steps(), view: new Steps() };
   let previous = Promise.resolve('');
   /** @param {string} step */
   const idOf = (step) => { // Digests may complete in any order, and messages must keep theirs.
@@ -95,11 +96,11 @@ async function invocationOf(reader, directId, message, interaction) {
     });
   };
   /** @param {any} operation @param {import('./index.js').Json} [content] @param {import('./index.js').CallOptions} [options] */
-  const setView = async (operation, content, options) => {
-    const request = { operation, trigger: { channelId: directId, sequence: message.sequence }, requestId: await idOf(`view ${++counts.view}`) };
+  const setView = (operation, content, options) => steps.view.take([operation, content], async (number) => {
+    const request = { operation, trigger: { channelId: directId, sequence: message.sequence }, requestId: await idOf(`view ${number}`) };
     reader.clusterId();
     return (await reader.client.call('SetView', { ...request, [operation === 'REJECT' ? 'errors' : 'content']: jsonOf(content) }, options)).view;
-  };
+  });
   /** @type {Invocation} */
   const invocation = {
     ...interaction,
@@ -113,12 +114,12 @@ async function invocationOf(reader, directId, message, interaction) {
     pressedChannelId: isPress ? interaction.channelId : '',
     openModal: (view, options) => setView('OPEN', view, options),
     respond: setView,
-    answer: async (content, options) => answer(`answer ${++counts.answer}`, content, options),
-    say: (content, options) => send(`say ${++counts.say}`, { ...inThread, ...fieldsOf(content), channelId }, options),
+    answer: (content, options) => steps.answer.take(content, (number) => answer(`answer ${number}`, content, options)),
+    say: (content, options) => steps.say.take(content, (number) => send(`say ${number}`, { ...inThread, ...fieldsOf(content), channelId }, options)),
     async update(content, options) {
       if (!isPress) throw new TypeError('update() is for presses and elements: nothing else has a message of the app');
       const target = { channelId: interaction.channelId, kind: 'EDIT', targetSequence: interaction.sequence };
-      return send(`update ${++counts.update}`, { ...fieldsOf(content), ...target }, options);
+      return steps.update.take(content, (number) => send(`update ${number}`, { ...fieldsOf(content), ...target }, options));
     },
   };
   return [invocation, () => answer('failure', FAILURE_NOTICE, { signal: reader.signal })];

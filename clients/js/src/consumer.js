@@ -5,6 +5,7 @@ import { ClusterChangedError, cancelledError } from './errors.js';
 import { inbox } from './inbox.js';
 import { Marks } from './marks.js';
 import { allChannels, oneChannel } from './sources.js';
+import { Steps } from './steps.js';
 import { persist } from './waiting.js';
 
 /**
@@ -217,16 +218,15 @@ export class Consumer {
     const { kind, isDeleted, isImported, authorId, sequence, mentioned } = message;
     const mentions = kind === 'MESSAGE' && !isDeleted && !isImported && !message.interaction && authorId !== name && (mentioned && this.#hasAccount
       ? mentioned.userIds.includes(name) : isMentioned(message.text ?? new TextDecoder().decode(payloadBytes(message)), name));
-    let replies = 0;
+    const replies = new Steps();
     let previous = Promise.resolve('');
     return {
       ...message,
       channelId,
       mentions,
       ack: () => this.#marks.advance(place, sequence),
-      reply: async (content, options) => {
-        replies += 1;
-        const text = [name, firstId, sequence, replies].join('\n');
+      reply: (content, options) => replies.take(content, async (number) => {
+        const text = [name, firstId, sequence, number].join('\n');
         // Digests may complete in any order, and replies must keep theirs.
         previous = previous.then(() => this.#replyId(text));
         const clientMessageId = await previous;
@@ -243,7 +243,7 @@ export class Consumer {
           if (isClosed || (error.reason === 'FORBIDDEN' && this.#options.inbox)) this.#marks.advance(place, sequence);
           throw error;
         });
-      },
+      }),
     };
   }
 

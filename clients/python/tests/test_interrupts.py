@@ -12,10 +12,13 @@ import raftogram
 
 # CPython runs signal handlers when a Python function begins, and when a C function has returned.
 PRELUDE = """
-import gc, itertools, sys, raftogram
+import concurrent.futures, functools, gc, itertools, sys, raftogram
 gc.disable()  # Python swallows an interrupt in a finalizer.
 client = raftogram.Client(sys.argv[1])
 client.flush()
+
+def on_signal():
+    raise KeyboardInterrupt
 
 def interrupt_at(point, call):
     '''Returns whether the call had that many points, and its result if not.'''
@@ -24,7 +27,7 @@ def interrupt_at(point, call):
     def count(frame, event, _):
         nonlocal left
         if event in ("call", "c_return") and (left := left - 1) == 0:
-            raise KeyboardInterrupt
+            on_signal()
     try:
         sys.setprofile(count)
         result = call()
@@ -139,3 +142,86 @@ except KeyboardInterrupt:
     print(1)
 """
     assert run(node, body) == 1
+
+
+@pytest.mark.parametrize("going_on", ["assert next(consumer).sequence == message.sequence", "pass"])
+def test_an_interrupted_reply_is_stored_once(node, going_on):
+    """The program asks for the next message, or repeats the reply at once."""
+    points = run(
+        node,
+        f"""
+with client.consume('c', name='bot') as consumer:
+    for point in points:
+        sequence = client.send('c', f'question {{point}}')
+        message = next(each for each in consumer if each.sequence == sequence)
+        is_interrupted, _ = interrupt_at(point, functools.partial(message.reply, f'answer {{point}}'))
+        if is_interrupted:
+            client.send('c', 'x')
+            if point > 1:  # The first is before the method's first line.
+                {going_on}
+            message.reply(f'answer {{point}}')
+print(point)
+""",
+    )
+    assert points > 15
+    answers = [each for each in node.payloads if each.startswith(b"answer")]
+    assert answers == [b"answer %d" % n for n in range(1, points + 1)]
+
+
+@pytest.mark.parametrize(("ending", "mark"), [("message.ack(); assert next(consumer).sequence == 2", 1), ("pass", 0)])
+def test_a_message_with_an_interrupted_reply_is_finished_only_by_ack(node, ending, mark):
+    node.payloads += [b"first", b"second"]
+    body = f"""
+with client.consume('c', name='bot') as consumer:
+    message = next(consumer)
+    assert interrupt_at(5, lambda: message.reply('x'))[0]
+    {ending}
+    consumer.close()
+    print(len(list(consumer)))
+"""
+    assert run(node, body) == 0
+    assert node.mark == mark
+
+
+WAITS = ["list(concurrent.futures.as_completed(futures))", "concurrent.futures.wait(futures)"]
+
+
+@pytest.mark.parametrize("wait", WAITS)
+def test_futures_end_after_an_interrupted_wait(node, wait):
+    points = run(
+        node,
+        f"""
+for point in points:
+    futures = [client.submit('c', 'x') for _ in range(2)]
+    interrupt_at(point, lambda: {wait})
+    client.flush()
+    assert concurrent.futures.wait(futures).done == set(futures)
+print(point)
+""",
+    )
+    assert points > 15
+    assert len(node.payloads) == 2 * points
+
+
+@pytest.mark.parametrize("call", ["client.send('c', 'x')", "message.ack()", "message.reply('x')", *WAITS])
+def test_a_signal_handler_may_use_the_client(node, call):
+    node.payloads.append(b"first")
+    points = run(
+        node,
+        f"""
+def on_signal():
+    consumer.close()
+    client.send('c', f'in handler {{point}}')
+    raise KeyboardInterrupt
+for point in points:
+    consumer = client.consume('c', name='bot')
+    client.send('c', 'x')
+    message = next(consumer)
+    futures = [client.submit('c', 'x')]
+    interrupt_at(point, lambda: {call})
+    consumer.close()
+print(point)
+""",
+    )
+    assert points > 8
+    assert b"in handler 8" in node.payloads

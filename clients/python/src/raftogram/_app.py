@@ -6,7 +6,7 @@ import collections
 import contextlib
 import copy
 import json
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable, Iterable, Iterator
 from typing import Any, Generic, Literal, TypeVar
 
 from google.protobuf.message import Message as Proto
@@ -22,6 +22,7 @@ from raftogram._messages import Json, Kind, Message, json_of, to_message
 from raftogram._retry import log
 from raftogram._sender import Sender
 from raftogram._session import Session
+from raftogram._steps import UNNUMBERED, Step, Steps
 from raftogram.v1 import apps_pb2
 from raftogram.v1 import messaging_pb2 as pb
 from raftogram.v1.cluster_pb2 import DiscoverRequest, DiscoverResponse
@@ -63,21 +64,31 @@ class BaseInvocation:
         self._message = message
         self._marks = marks
         self._sender = sender
-        self._counts: collections.Counter[str] = collections.Counter()
+        self._steps: dict[str, Steps] = collections.defaultdict(Steps)
 
-    def _step(self, method: str) -> str:
-        self._counts[method] += 1
-        return f"{method} {self._counts[method]}"
+    @contextlib.contextmanager
+    def _next_id(self, method: str, request: pb.SendMessageRequest | apps_pb2.SetViewRequest) -> Iterator[str]:
+        step = Step()
+        try:
+            yield self._id_of(f"{method} {self._steps[method].begin(step, request)}")
+        except BaseException:
+            self._steps[method].fail(step)
+            raise
+
+    async def _step(self, method: str, request: pb.SendMessageRequest, timeout: float | None) -> int:
+        send = {"answer": self._answer, "say": self._say, "update": self._update}[method]
+        with self._next_id(method, request) as request.client_message_id:
+            return await send(request, timeout)
 
     def _id_of(self, step: str) -> str:
         return reply_id(self._marks.reader_id, self._message.channel_id, self._message.sequence, step)
 
     def _request(
-        self, step: str, text: str, buttons: Iterable[pb.Button] = (), layout: Json = "", is_streaming: bool = False
+        self, text: str, buttons: Iterable[pb.Button] = (), layout: Json = "", is_streaming: bool = False
     ) -> pb.SendMessageRequest:
         """A message to the direct channel."""
         return self._sender.request(
-            self._message.channel_id, text, "", self._id_of(step), Kind.MESSAGE, 0, (),
+            self._message.channel_id, text, "", UNNUMBERED, Kind.MESSAGE, 0, (),
             None, False, False, buttons, "", layout, is_streaming,
         )  # fmt: skip
 
@@ -109,11 +120,11 @@ class BaseInvocation:
         request = apps_pb2.SetViewRequest(
             operation=apps_pb2.SetViewRequest.Operation.Value(operation),
             trigger=pb.InteractionResponse(channel_id=self._message.channel_id, sequence=self._message.sequence),
-            request_id=self._id_of(self._step("view")),
         )
         setattr(request, "errors" if operation == "REJECT" else "content", json_of(content))
         timeout = self._sender._timeout if timeout is None else timeout
-        return (await self._call("SetView", request, apps_pb2.SetViewResponse, timeout)).view
+        with self._next_id("view", request) as request.request_id:
+            return (await self._call("SetView", request, apps_pb2.SetViewResponse, timeout)).view
 
     async def _load(self) -> bool:
         """Sets `values`, `view` and `message`. Returns False if they are gone."""
@@ -149,7 +160,7 @@ class AsyncInvocation(BaseInvocation):
         self, text: str = "", *, buttons: Iterable[pb.Button] = (), layout: Json = "", timeout: float | None = None
     ) -> int:
         """Sends a message that only the person sees."""
-        return await self._answer(self._request(self._step("answer"), text, buttons, layout), timeout)
+        return await self._step("answer", self._request(text, buttons, layout), timeout)
 
     async def say(
         self,
@@ -161,13 +172,13 @@ class AsyncInvocation(BaseInvocation):
         timeout: float | None = None,
     ) -> int:
         """Sends to the channel, if the app may."""
-        return await self._say(self._request(self._step("say"), text, buttons, layout, is_streaming), timeout)
+        return await self._step("say", self._request(text, buttons, layout, is_streaming), timeout)
 
     async def update(
         self, text: str = "", *, buttons: Iterable[pb.Button] = (), layout: Json = "", timeout: float | None = None
     ) -> int:
         """Replaces the text, the buttons and the layout of the pressed message."""
-        return await self._update(self._request(self._step("update"), text, buttons, layout), timeout)
+        return await self._step("update", self._request(text, buttons, layout), timeout)
 
     async def open_modal(self, view: Json, *, timeout: float | None = None) -> apps_pb2.View:
         """Works once, within 30 s of the interaction."""
@@ -333,9 +344,11 @@ class AppServer(Generic[V, D, R]):
             await self._start(handler, invocation)
 
     async def _tell_of_failure(self, invocation: V) -> None:
+        notice = invocation._request(_FAILURE_NOTICE)
+        notice.client_message_id = invocation._id_of("failure")
         while True:  # An app outlasts any outage.
             with contextlib.suppress(DeadlineExceededError):
-                await invocation._answer(invocation._request("failure", _FAILURE_NOTICE), None)
+                await invocation._answer(copy.deepcopy(notice), None)
                 return
 
     async def _attempt(self, work: Awaitable[object]) -> bool:

@@ -16,11 +16,12 @@ from raftogram._async_client import AsyncClient
 from raftogram._background import Background, in_thread
 from raftogram._consumer import BaseDelivery, Intake, close_timeout
 from raftogram._consumer_sources import Gap
-from raftogram._errors import CursorTrimmedError, Error
+from raftogram._errors import CursorTrimmedError
 from raftogram._feed import AsyncFeed
 from raftogram._future import InterruptibleFuture
 from raftogram._messages import Json, Kind, Message
 from raftogram._sender import Mentions, Sender
+from raftogram._steps import Step, Steps
 from raftogram._stubs import StubChannel
 from raftogram._subscription import AsyncSubscription
 from raftogram._tls import TLS
@@ -103,6 +104,8 @@ class Subscription(_Feed[Message]):
 class Delivery(BaseDelivery):
     """A message from a `Consumer`."""
 
+    _is_interrupted = False
+
     def reply(
         self,
         payload: str | bytes,
@@ -115,15 +118,25 @@ class Delivery(BaseDelivery):
         timeout: float | None = None,
     ) -> int:
         """Sends a reply. If this message is delivered again, its nth reply is still stored only once."""
-        with _awaited() as future:
-            self._queue_reply(
-                _background().loop, future, payload, files, in_thread, buttons, layout, is_streaming, timeout
-            )
-            try:
-                return future.result()
-            except Error as error:
-                self._finish_if_unanswerable(error)
-                raise
+        step = future = None
+        try:
+            _background().check_may_block()
+            loop, future, step = _background().loop, _SendFuture(), Step()
+            self._queue_reply(loop, future, step, payload, files, in_thread, buttons, layout, is_streaming, timeout)
+            sequence = future.result()
+        except BaseException as raised:
+            self._is_interrupted = not isinstance(raised, Exception)
+            if future is not None and step is not None:
+                future.cancel()
+                self._note_failure(step, raised)
+            raise
+        self._is_interrupted = False
+        return sequence
+
+    def ack(self) -> None:
+        """Finishes with this message. Asking for the next one does so too, unless its last `reply` was interrupted."""
+        self._is_interrupted = False
+        super().ack()
 
 
 class Consumer:
@@ -134,11 +147,19 @@ class Consumer:
         self._intake = intake
         self._items = _Feed(intake)
         self._on_gap = on_gap
+        self._current: Delivery | None = None
 
     def __iter__(self) -> Self:
         return self
 
     def __next__(self) -> Delivery:
+        if self._current is not None and self._current._is_interrupted:
+            if self._intake._is_finished:
+                raise StopIteration
+            self._current._replies = Steps()  # The program starts over, and its replies get the same ids.
+            self._current._is_interrupted = False
+            return self._current
+        self._current = None
         while True:
             self._intake.finish()
             item = self._items._next(None)  # An interrupt at the return of next() would lose it.
@@ -146,6 +167,7 @@ class Consumer:
                 if isinstance(item, Message):
                     delivery = Delivery(item, self._intake, self._sender)
                     self._intake.hold(item)
+                    self._current = delivery
                     return delivery
             except BaseException:
                 self._intake._buffer.appendleft(item)
@@ -178,7 +200,7 @@ class Invocation(BaseInvocation):
         self, text: str = "", *, buttons: Iterable[Button] = (), layout: Json = "", timeout: float | None = None
     ) -> int:
         """Sends a message that only the person sees."""
-        return _run(self._answer, self._request(self._step("answer"), text, buttons, layout), timeout)
+        return _run(self._step, "answer", self._request(text, buttons, layout), timeout)
 
     def say(
         self,
@@ -190,13 +212,13 @@ class Invocation(BaseInvocation):
         timeout: float | None = None,
     ) -> int:
         """Sends to the channel, if the app may."""
-        return _run(self._say, self._request(self._step("say"), text, buttons, layout, is_streaming), timeout)
+        return _run(self._step, "say", self._request(text, buttons, layout, is_streaming), timeout)
 
     def update(
         self, text: str = "", *, buttons: Iterable[Button] = (), layout: Json = "", timeout: float | None = None
     ) -> int:
         """Replaces the text, the buttons and the layout of the pressed message."""
-        return _run(self._update, self._request(self._step("update"), text, buttons, layout), timeout)
+        return _run(self._step, "update", self._request(text, buttons, layout), timeout)
 
     def open_modal(self, view: Json, *, timeout: float | None = None) -> apps_pb2.View:
         """Works once, within 30 s of the interaction."""
@@ -220,13 +242,6 @@ class _SendFuture(InterruptibleFuture[int]):
         if self._process is not _process.current() and not self.done():
             raise RuntimeError("this message was submitted before fork(): only the parent learns its result")
         super()._wait(timeout)
-
-    def cancel(self) -> bool:
-        """Also wakes `concurrent.futures.wait`, which otherwise is an executor's job."""
-        if not self.cancelled() and super().cancel():
-            with contextlib.suppress(RuntimeError):  # Another thread has cancelled it at the same time.
-                self.set_running_or_notify_cancel()
-        return self.cancelled()
 
 
 @contextlib.contextmanager

@@ -4,7 +4,6 @@ import asyncio
 import contextlib
 import hashlib
 import inspect
-import itertools
 from collections.abc import Callable, Iterable
 from typing import Self
 
@@ -23,6 +22,7 @@ from raftogram._messages import InboxItem, Json, Kind, Message, Reason, fields_o
 from raftogram._process import INTERRUPTED_CLOSE_S
 from raftogram._retry import log
 from raftogram._sender import Future, Sender
+from raftogram._steps import UNNUMBERED, Step, Steps
 from raftogram.v1 import messaging_pb2 as pb
 from raftogram.v1.accounts_pb2 import GetUsersRequest, GetUsersResponse
 from raftogram.v1.cluster_pb2 import DiscoverRequest, DiscoverResponse
@@ -66,7 +66,7 @@ class BaseDelivery(Message):
         self._first_id = intake.first_ids.of(message.channel_id)
         self._marks = intake.marks
         self._sender = sender
-        self._reply_numbers = itertools.count(1)
+        self._replies = Steps()
 
     @property
     def mentions(self) -> bool:
@@ -77,16 +77,18 @@ class BaseDelivery(Message):
         """Finishes with this message. Asking for the next one does so too, so it is needed only before `break`."""
         self._marks.advance(self._place, self.sequence)
 
-    def _finish_if_unanswerable(self, error: Error) -> None:
-        """Such a message would otherwise come first again, and stop the bot at every start."""
-        is_closed = error.reason in ("CHANNEL_ARCHIVED", "CHANNEL_RESTRICTED")
-        if is_closed or (error.reason == "FORBIDDEN" and self.reason is not None):
-            self.ack()
+    def _note_failure(self, step: Step, raised: BaseException) -> None:
+        self._replies.fail(step)
+        if isinstance(raised, Error):
+            is_closed = raised.reason in ("CHANNEL_ARCHIVED", "CHANNEL_RESTRICTED")
+            if is_closed or (raised.reason == "FORBIDDEN" and self.reason is not None):
+                self.ack()  # It would otherwise come first again, and stop the bot at every start.
 
     def _queue_reply(
         self,
         loop: asyncio.AbstractEventLoop,
         future: Future,
+        step: Step,
         payload: str | bytes,
         files: Iterable[File | str],
         in_thread: bool,
@@ -96,12 +98,13 @@ class BaseDelivery(Message):
         timeout: float | None,
     ) -> None:
         name, cluster_id = self._marks.reader_id, self._marks.cluster_id
-        message_id = reply_id(name, self._first_id, self.sequence, next(self._reply_numbers))
         target = self.sequence if self.kind is Kind.MESSAGE else 0
         request = self._sender.request(
-            self.channel_id, payload, name, message_id, Kind.MESSAGE, target, files,
+            self.channel_id, payload, name, UNNUMBERED, Kind.MESSAGE, target, files,
             None, in_thread and target > 0, False, buttons, "", layout, is_streaming,
         )  # fmt: skip
+        number = self._replies.begin(step, request)
+        request.client_message_id = reply_id(name, self._first_id, self.sequence, number)
         self._sender.add(loop, future, request, timeout, cluster_id)
 
 
@@ -122,11 +125,12 @@ class AsyncDelivery(BaseDelivery):
         """Sends a reply. If this message is delivered again, its nth reply is still stored only once."""
         loop = asyncio.get_running_loop()
         future: asyncio.Future[int] = loop.create_future()
-        self._queue_reply(loop, future, payload, files, in_thread, buttons, layout, is_streaming, timeout)
+        step = Step()
         try:
+            self._queue_reply(loop, future, step, payload, files, in_thread, buttons, layout, is_streaming, timeout)
             return await future
-        except Error as error:
-            self._finish_if_unanswerable(error)
+        except BaseException as raised:
+            self._note_failure(step, raised)
             raise
 
 

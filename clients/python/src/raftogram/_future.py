@@ -1,85 +1,193 @@
-"""A future whose own methods survive KeyboardInterrupt. `concurrent.futures.wait` and `as_completed` may not.
+"""A future that a thread can complete without waiting for any other.
 
-CPython raises it when a Python function begins or a C function has returned. `threading.Condition` is written in
-Python, so its lock may stay held. The thread that completes the future would then block all clients.
+CPython runs a signal handler when a Python function begins or a C function has returned. If it raises
+KeyboardInterrupt there, a lock of the standard future may stay held. If it calls the client, it holds that lock
+meanwhile. Either would block the event loop's thread, and so all clients.
 """
 
-import _thread
+import collections
 import concurrent.futures
 import contextlib
-import functools
+import logging
 import math
+import queue
 import threading
 import time
 from collections.abc import Callable
-from typing import TypeVar
+from typing import Any, TypeVar, cast
 
 T = TypeVar("T")
-R = TypeVar("R")
 
 _SIGNAL_CHECK_S = 0.1  # A signal that arrives just before a wait does not end it.
 
-
-def release_if_held(lock: _thread.RLock) -> None:
-    """For an exception from a `with`. Python 3.14 can raise an interrupt once it has the lock, but before the block."""
-    with contextlib.suppress(RuntimeError):
-        lock.release()
+_Outcome = tuple[Any, BaseException | None]
+_CANCELLED: _Outcome = (None, None)  # known by its identity
+_log = logging.getLogger("concurrent.futures")
 
 
-class _Latch(_thread.RLock):  # type: ignore[misc]
-    """Takes the place of a future's condition. Its `with` runs no Python code."""
-
-    def __init__(self) -> None:
-        self.gate = threading.Lock()
-        self.gate.acquire()
-
-    def notify_all(self) -> None:
-        self.gate.release()
+def _deadline(timeout: float | None) -> float:
+    return math.inf if timeout is None else time.monotonic() + timeout
 
 
 class InterruptibleFuture(concurrent.futures.Future[T]):
-    def __init__(self) -> None:
-        super().__init__()
-        self._condition = self._latch = _Latch()  # type: ignore[assignment]
+    def __init__(self) -> None:  # The base class's attributes are not used.
+        self._outcomes: list[_Outcome] = []  # The first one counts.
+        self._callbacks: collections.deque[Callable[[concurrent.futures.Future[T]], object]] = collections.deque()
+        self._gate = threading.Lock()
+        self._gate.acquire()
+        self._seen_done: dict[int, bool] = {}  # by thread; see _Watch
+        self._events: list[_WaiterEvent] = []
+
+    def __repr__(self) -> str:
+        state = "cancelled" if self.cancelled() else "finished" if self.done() else "pending"
+        return f"<Future at {id(self):#x} state={state}>"
 
     def done(self) -> bool:
-        return self._state not in ("PENDING", "RUNNING")
+        return bool(self._outcomes)
+
+    def running(self) -> bool:
+        return False
+
+    def cancelled(self) -> bool:
+        return self.done() and self._outcomes[0] is _CANCELLED
+
+    def cancel(self) -> bool:
+        if not self.done():
+            self._end(_CANCELLED)
+        return self.cancelled()
+
+    def set_running_or_notify_cancel(self) -> bool:
+        return not self.cancelled()
+
+    def set_result(self, result: T) -> None:
+        if not self._end((result, None)):
+            raise concurrent.futures.InvalidStateError
+
+    def set_exception(self, exception: BaseException | None) -> None:
+        if not self._end((None, exception)):
+            raise concurrent.futures.InvalidStateError
 
     def result(self, timeout: float | None = None) -> T:
-        self._wait(timeout)
-        return self._locking(super().result)
+        if (error := self.exception(timeout)) is not None:
+            raise error
+        return cast(T, self._outcomes[0][0])
 
     def exception(self, timeout: float | None = None) -> BaseException | None:
         self._wait(timeout)
-        return self._locking(super().exception)
-
-    def running(self) -> bool:
-        return self._locking(super().running)
-
-    def cancel(self) -> bool:
-        return self._locking(super().cancel)
-
-    def cancelled(self) -> bool:
-        return self._locking(super().cancelled)
-
-    def set_running_or_notify_cancel(self) -> bool:
-        return self._locking(super().set_running_or_notify_cancel)
+        if self.cancelled():
+            raise concurrent.futures.CancelledError
+        return self._outcomes[0][1]
 
     def add_done_callback(self, fn: Callable[[concurrent.futures.Future[T]], object]) -> None:
-        self._locking(functools.partial(super().add_done_callback, fn))
-
-    def _locking(self, method: Callable[[], R]) -> R:
-        try:
-            return method()
-        except BaseException:
-            release_if_held(self._latch)
-            raise
+        self._callbacks.append(fn)
+        if self.done():
+            self._call_back()
 
     def _wait(self, timeout: float | None) -> None:
-        deadline = math.inf if timeout is None else time.monotonic() + timeout
+        deadline = _deadline(timeout)
         while not self.done():
             left = deadline - time.monotonic()
             if left <= 0:
                 raise TimeoutError
-            if self._latch.gate.acquire(timeout=min(left, _SIGNAL_CHECK_S)):
-                self._latch.gate.release()  # for other waiting threads
+            if self._gate.acquire(timeout=min(left, _SIGNAL_CHECK_S)):
+                self._gate.release()  # for other waiting threads
+
+    def _end(self, outcome: _Outcome) -> bool:
+        self._outcomes.append(outcome)
+        if self._outcomes[0] is not outcome:
+            return False
+        with contextlib.suppress(RuntimeError):  # Two threads have cancelled it.
+            self._gate.release()
+        for event in self._events[:]:
+            event.ended.put(self)
+        self._call_back()
+        return True
+
+    def _call_back(self) -> None:
+        while self._callbacks:
+            try:
+                callback = self._callbacks.popleft()
+            except IndexError:  # Another thread has taken it.
+                return
+            try:
+                callback(self)
+            except Exception:
+                _log.exception("exception calling callback for %r", self)
+
+    # What `concurrent.futures.wait` and `as_completed` use.
+
+    @property
+    def _condition(self) -> "_Watch":  # type: ignore[override]
+        return _Watch(self)
+
+    _waiters = _condition  # type: ignore[assignment]
+
+    @property
+    def _state(self) -> str:  # type: ignore[override]
+        return "FINISHED" if self._seen_done[threading.get_ident()] else "PENDING"
+
+
+class _Watch:
+    """Takes the place of a future's lock and its list of waiters.
+
+    `wait` and `as_completed` lock their futures so that none ends between a look at its state and the arrival of their
+    waiter. Here, `acquire` fixes the state that its thread sees, and the waiter learns of what has happened since.
+    """
+
+    def __init__(self, future: InterruptibleFuture[Any]) -> None:
+        self._future = future
+
+    def acquire(self) -> None:
+        self._future._seen_done[threading.get_ident()] = self._future.done()
+
+    def release(self, *exception: object) -> None:
+        pass
+
+    __enter__ = __exit__ = release
+
+    def append(self, waiter: Any) -> None:  # noqa: ANN401 (Its class is private.)
+        if not isinstance(waiter.event, _WaiterEvent):
+            waiter.event = _WaiterEvent(waiter)
+        if self._future._state == "PENDING":
+            waiter.event.expected.add(self._future)
+            self._future._events.append(waiter.event)
+            if self._future.done():
+                waiter.event.ended.put(self._future)
+
+    def remove(self, waiter: Any) -> None:  # noqa: ANN401
+        with contextlib.suppress(ValueError):
+            self._future._events.remove(waiter.event)
+
+
+class _WaiterEvent:
+    """Takes the place of a waiter's event. The waiting thread itself tells the waiter of results, which takes locks."""
+
+    def __init__(self, waiter: Any) -> None:  # noqa: ANN401
+        self.expected: set[InterruptibleFuture[Any]] = set()
+        self.ended: queue.SimpleQueue[InterruptibleFuture[Any] | None] = queue.SimpleQueue()
+        self._waiter = waiter
+        self._is_set = False
+
+    def set(self) -> None:
+        self._is_set = True
+        self.ended.put(None)  # A future of another class calls this from its own thread.
+
+    def clear(self) -> None:
+        self._is_set = False
+
+    def wait(self, timeout: float | None) -> None:
+        deadline = _deadline(timeout)
+        while not self.ended.empty() or (not self._is_set and time.monotonic() < deadline):
+            with contextlib.suppress(queue.Empty):
+                future = self.ended.get(timeout=max(0, min(deadline - time.monotonic(), _SIGNAL_CHECK_S)))
+                if future is not None and future in self.expected:
+                    self.expected.remove(future)
+                    self._report(future)
+
+    def _report(self, future: InterruptibleFuture[Any]) -> None:
+        if future.cancelled():
+            self._waiter.add_cancelled(future)
+        elif future.exception() is not None:
+            self._waiter.add_exception(future)
+        else:
+            self._waiter.add_result(future)

@@ -1,12 +1,11 @@
 """Writes a consumer's read marks in the background."""
 
 import asyncio
-import threading
 
 from raftogram._calls import MESSENGER, call
 from raftogram._cluster import Cluster
 from raftogram._errors import ClosedError, ClusterChangedError, DeadlineExceededError, Error
-from raftogram._future import release_if_held
+from raftogram._handover import Handover
 from raftogram._messages import InboxItem, Message
 from raftogram._retry import log
 from raftogram.v1 import messaging_pb2 as pb
@@ -34,24 +33,14 @@ class Marks:
         self._loop = asyncio.get_running_loop()
         self._writer: asyncio.Task[None] | None = None
         self._failure: Error | None = None
-        self._lock = threading.RLock()  # for the attributes below
+        self._arrivals: Handover[tuple[Place, int]] = Handover()  # taken once in each round of writes
         self._unwritten: dict[Place, int] = {}
         self._is_closed = False
 
     def advance(self, place: Place, sequence: int) -> None:
         self._cluster.check_process()
-        try:
-            with self._lock:
-                if self._is_closed:
-                    return
-                was_idle = not self._unwritten
-                self._unwritten[place] = max(sequence, self._unwritten.get(place, 0))
-            if was_idle:
-                self._loop.call_soon_threadsafe(self._start)
-        except BaseException:  # After KeyboardInterrupt, no later mark would start the writer.
-            release_if_held(self._lock)
-            self._loop.call_soon_threadsafe(self._start)
-            raise
+        if not self._is_closed:
+            self._arrivals.put((place, sequence), self._loop.call_soon_threadsafe, self._start)
 
     async def store(self, marks: dict[Place, int], timeout: float) -> None:
         """Writes marks, and waits for them."""
@@ -60,13 +49,14 @@ class Marks:
         self._start()
         if self._writer is not None:
             await asyncio.wait([self._writer], timeout=timeout)
+        self._admit()
         if self._unwritten:
             raise self._failure or DeadlineExceededError(self._cluster.last_failure, outcome_unknown=True)
 
     async def close(self, timeout: float) -> None:
         """Writes the remaining marks."""
-        with self._lock:
-            self._is_closed = True
+        self._admit()
+        self._is_closed = True
         self._start()
         if self._writer is not None:
             try:
@@ -79,22 +69,29 @@ class Marks:
                 raise ClosedError()
             raise self._failure or DeadlineExceededError(self._cluster.last_failure, outcome_unknown=True)
 
+    def _admit(self) -> None:
+        if not self._is_closed:
+            for place, sequence in self._arrivals.take():
+                self._unwritten[place] = max(sequence, self._unwritten.get(place, 0))
+
     def _start(self) -> None:
-        if self._unwritten and not self._cluster.is_closed and (self._writer is None or self._writer.done()):
-            self._writer = self._cluster.spawn(self._write_all())
+        if self._writer is None or self._writer.done():
+            self._admit()
+            if self._unwritten and not self._cluster.is_closed:
+                self._writer = self._cluster.spawn(self._write_all())
 
     async def _write_all(self) -> None:
         while self._unwritten:
             self._failure = None
-            with self._lock:
-                marks = list(self._unwritten.items())
-                is_last_round = self._is_closed
+            marks = list(self._unwritten.items())
+            is_last_round = self._is_closed
             for start in range(0, len(marks), _CONCURRENT_WRITES_MAX):
                 await asyncio.gather(*(self._write(*mark) for mark in marks[start : start + _CONCURRENT_WRITES_MAX]))
             if is_last_round:
                 return
             if not self._is_closed:
                 await asyncio.sleep(_REJECTED_INTERVAL_S if self._failure else _MERGE_INTERVAL_S)
+            self._admit()
 
     async def _write(self, place: Place, sequence: int) -> None:
         channel_id, root = place
@@ -110,6 +107,5 @@ class Marks:
             if not is_lost and not isinstance(error, ClusterChangedError):
                 self._failure = error
                 return
-        with self._lock:
-            if self._unwritten.get(place) == sequence:
-                del self._unwritten[place]
+        if self._unwritten.get(place) == sequence:
+            del self._unwritten[place]

@@ -8,7 +8,6 @@ import copy
 import itertools
 import math
 import secrets
-import threading
 import time
 import weakref
 from collections.abc import Iterable, Sequence
@@ -18,7 +17,7 @@ from grpc import StatusCode
 from raftogram._calls import MESSENGER
 from raftogram._cluster import Cluster, Link
 from raftogram._errors import ClosedError, DeadlineExceededError, Error, InvalidArgumentError, may_be_stored
-from raftogram._future import release_if_held
+from raftogram._handover import Handover
 from raftogram._messages import Json, Kind, by_name, json_of
 from raftogram._retry import Retry, log
 from raftogram.v1 import messaging_pb2 as pb
@@ -86,11 +85,11 @@ class Sender:
         self._progress = asyncio.Event()
         self._timer: asyncio.TimerHandle | None = None
         self._task: asyncio.Task[None] | None = None
-        self._lock = threading.RLock()  # for the attributes below
+        self._arrivals: Handover[_Pending] = Handover()
+        self._arrived_bytes = 0  # approximate, because any thread adds to it
         self._queue: collections.deque[_Pending] = collections.deque()
         self._queue_bytes = 0
         self._next_expiry = math.inf
-        self._is_running = False
         self._is_closed = False
 
     def request(
@@ -150,39 +149,23 @@ class Sender:
             message = f"a message of {pending.size} bytes is too large"
             pending.fail(InvalidArgumentError(message, StatusCode.INVALID_ARGUMENT, "PAYLOAD_TOO_LARGE"))
             return True
+        if self._is_closed:
+            raise ClosedError()
+        self._arrived_bytes += pending.size
         call_soon = loop.call_soon if isinstance(future, asyncio.Future) else loop.call_soon_threadsafe
-        try:
-            with self._lock:
-                if self._is_closed:
-                    raise ClosedError()
-                self._queue_bytes += pending.size
-                self._queue.append(pending)
-                if pending.deadline < self._next_expiry:
-                    self._next_expiry = pending.deadline
-                    call_soon(self._set_timer)
-                if not self._is_running:
-                    self._is_running = True
-                    call_soon(self._start)
-                return len(self._queue) <= QUEUE_MESSAGES_MAX and self._queue_bytes <= QUEUE_BYTES_MAX
-        except BaseException:  # After KeyboardInterrupt, it is unknown which of the two the loop has got.
-            release_if_held(self._lock)
-            call_soon(self._set_timer)
-            call_soon(self._start)
-            raise
+        self._arrivals.put(pending, call_soon, self._start)
+        count, size = len(self._queue) + len(self._arrivals), self._queue_bytes + self._arrived_bytes
+        return count <= QUEUE_MESSAGES_MAX and size <= QUEUE_BYTES_MAX
 
     async def flush(self) -> None:
-        with self._lock:
-            if self._queue and not self._is_running:  # The program has cancelled all tasks, as asyncio.run does.
-                self._is_running = True
-                self._start()
+        self._start()  # The program may have cancelled all tasks, as asyncio.run does.
         for pending in self._unfinished():
             while not pending.future.done():
                 self._progress.clear()
                 await self._progress.wait()
 
     def close(self) -> None:
-        with self._lock:
-            self._is_closed = True
+        self._is_closed = True
         if self._timer is not None:
             self._timer.cancel()
         unfinished = [pending for pending in self._unfinished() if not pending.future.done()]
@@ -193,11 +176,24 @@ class Sender:
         self._progress.set()
 
     def _unfinished(self) -> list[_Pending]:
-        with self._lock:
-            return [*self._batch, *self._queue]
+        self._admit()
+        return [*self._batch, *self._queue]
+
+    def _admit(self) -> None:
+        self._arrived_bytes = 0
+        arrivals = self._arrivals.take()
+        self._queue.extend(arrivals)
+        self._queue_bytes += sum(pending.size for pending in arrivals)
+        earliest = min((pending.deadline for pending in arrivals), default=math.inf)
+        if earliest < self._next_expiry:
+            self._next_expiry = earliest
+            self._set_timer()
 
     def _start(self) -> None:
-        if not self._is_closed and (self._task is None or self._task.done()):
+        self._admit()
+        if self._is_closed:
+            self.close()  # Another thread may have added a message at the same time.
+        elif self._queue and self._task is None:
             self._task = self._cluster.spawn(self._run())
             self._task.add_done_callback(self._stopped)
 
@@ -207,23 +203,21 @@ class Sender:
             if not task.cancelled():
                 log.error("sending has failed", exc_info=task.exception())
             self._requeue()
-            with self._lock:
-                self._is_running = False
+            self._task = None
 
     async def _run(self) -> None:
         while True:
-            with self._lock:
-                while self._queue and self._queue[0].future.done():
-                    self._queue_bytes -= self._queue.popleft().size
-                if not self._queue:
-                    self._is_running = False
-                    break
+            while self._queue and self._queue[0].future.done():
+                self._queue_bytes -= self._queue.popleft().size
+            if not self._queue:
+                break
             try:
                 with await self._retry.connect() as link:
                     await self._send_batch(link)
             except Error as error:
                 await self._recover(error)
             self._progress.set()
+        self._task = None
         self._retry.succeeded()
         self._progress.set()
 
@@ -257,19 +251,19 @@ class Sender:
         expired = []
         size = 0
         now = time.monotonic()
-        with self._lock:
-            while self._queue and len(batch) < self._batch_limit:
-                pending = self._queue[0]
-                if batch and (size + pending.size > _BATCH_BYTES_MAX or pending.cluster_id != batch[0].cluster_id):
-                    break
-                self._queue.popleft()
-                self._queue_bytes -= pending.size
-                if pending.deadline <= now:
-                    expired.append(pending)
-                elif not pending.future.done():
-                    pending.unknown_count += 1
-                    size += pending.size
-                    batch.append(pending)
+        self._admit()
+        while self._queue and len(batch) < self._batch_limit:
+            pending = self._queue[0]
+            if batch and (size + pending.size > _BATCH_BYTES_MAX or pending.cluster_id != batch[0].cluster_id):
+                break
+            self._queue.popleft()
+            self._queue_bytes -= pending.size
+            if pending.deadline <= now:
+                expired.append(pending)
+            elif not pending.future.done():
+                pending.unknown_count += 1
+                size += pending.size
+                batch.append(pending)
         self._time_out(expired)
         return batch
 
@@ -311,10 +305,9 @@ class Sender:
         return not refused.is_plain and any(each.is_plain and not each.future.done() for each in self._unfinished())
 
     def _requeue(self) -> None:
-        with self._lock:
-            batch, self._batch = self._batch, []
-            self._queue.extendleft(reversed(batch))
-            self._queue_bytes += sum(pending.size for pending in batch)
+        batch, self._batch = self._batch, []
+        self._queue.extendleft(reversed(batch))
+        self._queue_bytes += sum(pending.size for pending in batch)
 
     def _set_timer(self) -> None:
         """One timer serves all deadlines."""
@@ -328,11 +321,10 @@ class Sender:
     def _expire(self) -> None:
         now = time.monotonic()
         self._time_out([pending for pending in self._unfinished() if pending.deadline <= now])
-        with self._lock:
-            self._queue = collections.deque(pending for pending in self._queue if not pending.future.done())
-            self._queue_bytes = sum(pending.size for pending in self._queue)
-            deadlines = (pending.deadline for pending in (*self._batch, *self._queue) if not pending.future.done())
-            self._next_expiry = min(deadlines, default=math.inf)
+        self._queue = collections.deque(pending for pending in self._queue if not pending.future.done())
+        self._queue_bytes = sum(pending.size for pending in self._queue)
+        deadlines = (pending.deadline for pending in (*self._batch, *self._queue) if not pending.future.done())
+        self._next_expiry = min(deadlines, default=math.inf)
         self._set_timer()
         self._progress.set()
 

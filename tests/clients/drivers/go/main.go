@@ -32,7 +32,7 @@ type request struct {
 	Direct, Current                                          bool
 	ReplyFiles                                               []string
 	Inbox, FromNow, InThread, JoinedOnly, IsArchived         bool
-	Step, OnGap                                              bool
+	Step, OnGap, FailFirst                                   bool
 	Messages                                                 []outgoing
 
 	Text, ActionID, MessageID string

@@ -242,6 +242,7 @@ func (r *request) consume(ctx context.Context, c *raftogram.Client) error {
 			reason = d.Reason.String()
 		}
 		for i := 0; i < len(r.Replies) && d.Mentions(); i++ {
+			r.failFirst(ctx, func(ctx context.Context) (uint64, error) { return reply(ctx, []byte(r.Replies[i])) })
 			sequence, err := reply(ctx, []byte(r.Replies[i]))
 			if err != nil {
 				return err
@@ -277,6 +278,7 @@ func (r *request) serve(ctx context.Context, c *raftogram.Client) error {
 			case "respond":
 				_, err = i.Respond(ctx, pb.SetViewRequest_Operation(pb.SetViewRequest_Operation_value[m.Text]), string(m.Layout))
 			case "answer":
+				r.failFirst(ctx, func(ctx context.Context) (uint64, error) { return i.Answer(ctx, m.Text, m.buttons()...) })
 				_, err = i.Answer(ctx, m.Text, m.buttons()...)
 			case "say":
 				_, err = i.Say(ctx, m.Text, m.buttons()...)
@@ -309,6 +311,16 @@ func (r *request) serve(ctx context.Context, c *raftogram.Client) error {
 		}
 	}
 	return c.Serve(ctx, app)
+}
+
+func (r *request) failFirst(ctx context.Context, call func(context.Context) (uint64, error)) {
+	if r.FailFirst {
+		cancelled, cancel := context.WithCancel(ctx)
+		cancel()
+		if _, err := call(cancelled); err == nil {
+			panic("a cancelled call has succeeded")
+		}
+	}
 }
 
 // report emits the event of a message, and waits for "continue" if the request has asked for that.

@@ -1,4 +1,5 @@
 // Exposes the JavaScript package to the scenarios. The protocol is in ../../README.md.
+import assert from 'node:assert/strict';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { AccessLostError, ClusterChangedError, CursorTrimmedError, RaftogramError, connect } from 'raftogram';
@@ -106,12 +107,16 @@ const OPS = {
     const consumer = client.consume({ name, channelId: channel, inbox, direct, fromNow, onGap: onGap ? report : undefined, ...options });
     return read(request, consumer, async (message) => {
       const sequences = [];
-      for (const text of message.mentions ? replies : []) sequences.push(Number((await message.reply(inThread || fileIds ? { text, inThread, fileIds } : text)).sequence));
+      for (const text of message.mentions ? replies : []) {
+        const content = inThread || fileIds ? { text, inThread, fileIds } : text;
+        if (request.failFirst) await assert.rejects(message.reply(content, { signal: AbortSignal.abort() }));
+        sequences.push(Number((await message.reply(content)).sequence));
+      }
       const { channelId, mentions, reason, editorId, isDirect } = message;
       return { message: messageOf(channelId, message), mentions, replies: sequences, reason, editor: editorId, isDirect };
     });
   },
-  async serve(client, { id, commands, scripts, types = [], withMessages }) {
+  async serve(client, { id, commands, scripts, types = [], withMessages, failFirst }) {
     const stopping = new AbortController();
     const stopped = new Promise((resolve) => { stopping.signal.addEventListener('abort', resolve); });
     readers.set(id, { wake() {}, source: { close: () => stopping.abort() } });
@@ -123,6 +128,7 @@ const OPS = {
       for (const { step, ...content } of scripts[command || actionId || view?.callbackId || type] ?? []) {
         if (step === 'hang') await stopped;
         if (step === 'hang' || step === 'fail') throw new Error('scripted');
+        if (step === 'answer' && failFirst) await assert.rejects(invocation.answer(content, { signal: AbortSignal.abort() }));
         if (step === 'home') await client.publishHome(user, content.layout);
         else if (step === 'open') await invocation.openModal(content.layout);
         else if (step === 'respond') await invocation.respond(content.text, content.layout);

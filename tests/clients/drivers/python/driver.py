@@ -10,7 +10,7 @@ import inspect
 import json
 import sys
 import threading
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -47,6 +47,13 @@ async def run(function: Callable[..., Any], *args: Any, **kwargs: Any) -> Any:
         return await asyncio.to_thread(function, *args, **kwargs)
     result = function(*args, **kwargs)
     return await result if inspect.isawaitable(result) else result
+
+
+@contextlib.contextmanager
+def timing_out() -> Iterator[None]:
+    with contextlib.suppress(raftogram.DeadlineExceededError):
+        yield
+        raise AssertionError("a call without time has succeeded")
 
 
 async def collect(items: Any) -> list[Any]:
@@ -206,10 +213,16 @@ async def consume(client: Client, request: Json, timeout: float | None) -> None:
     async def to_event(message: raftogram.Delivery | raftogram.AsyncDelivery) -> Json:
         texts = request.get("replies", []) if message.mentions else []
         extras = {"in_thread": request.get("inThread", False), "files": request.get("replyFiles", ())}
+        replies = []
+        for text in texts:
+            if request.get("failFirst"):
+                with timing_out():
+                    await run(message.reply, text, timeout=0, **extras)
+            replies.append(await run(message.reply, text, **extras))
         return {
             "message": describe(message),
             "mentions": message.mentions,
-            "replies": [await run(message.reply, text, **extras) for text in texts],
+            "replies": replies,
             "reason": message.reason and message.reason.name,
             "editor": message.editor_id,
             "isDirect": message.is_direct,
@@ -249,10 +262,16 @@ async def serve(client: Any, request: Json) -> None:
 
     def handle(invocation: Any) -> None:
         for step in script_of(invocation):
+            if request.get("failFirst") and step["step"] == "answer":
+                with timing_out():
+                    invocation.answer(step["text"], timeout=0)
             take(invocation, step)
 
     async def handle_async(invocation: Any) -> None:
         for step in script_of(invocation):
+            if request.get("failFirst") and step["step"] == "answer":
+                with timing_out():
+                    await invocation.answer(step["text"], timeout=0)
             await take(invocation, step)
 
     async def on_message_async(message: raftogram.Message) -> None:
