@@ -5,6 +5,7 @@
 
 A script names only files that exist, in its own folder or a lower layer. The service worker keeps every folder, and no
 folder is named like a route of the HTTP frontend. Types in JSDoc comments are not loaded, and may come from any layer.
+Only lib/worker_registration.js registers the service worker or looks it up.
 No selector makes the browser restyle whole subtrees for each :has().
 Prints each breach and exits 1 if there is one. Begins with a test of itself.
 """
@@ -38,6 +39,7 @@ LEVELS = {part: level for level, parts in enumerate(LAYERS) for part in parts}
 COMMENT = re.compile(r"/\*\*.*?\*/", re.DOTALL)
 NAMED_FILE = re.compile(r"""['"](\.\.?/[\w./-]+\.(?:js|css|json))['"]""")  # as the service worker finds them
 KEPT_FOLDERS = re.compile(r"FOLDERS = '(.*)'")
+REGISTRATION_CALL = re.compile(r"\bgetRegistrations?\(|serviceWorker\??\.register\(")
 ROUTE = re.compile(r'(?:\.path =|#define \w+_PATH) "/([^/"]+)')
 # Chromium keeps one invalidation set for all uses of :has(). If what follows one has no class, ID, attribute or tag,
 # each change below any element that a :has() applies to restyles all its descendants.
@@ -68,6 +70,8 @@ def breaches(files: dict[str, str], routes: set[str]) -> list[str]:
     for path in sorted(files):
         if path.endswith(".js") and not path.startswith("vendor/"):
             found += import_breaches(path, files)
+            if path != "lib/worker_registration.js" and REGISTRATION_CALL.search(files[path]):
+                found.append(f"{path}: use lib/worker_registration.js to register or find the service worker")
         elif path.endswith(".css"):
             found += [f"{path}: name a class or a tag at the end of '{selector}'"
                       for selector in ANYTHING_AFTER_HAS.findall(files[path])]
@@ -90,6 +94,7 @@ def self_test() -> None:
         ({"people/a.js": "import '../app.js';"}, "app.js is not in a lower layer"),
         ({"files/a.js": "new URL('./files/a.css', import.meta.url);"}, "does not exist"),
         ({"files/a.css": ".a:has(b) > :not(.c) {}"}, "name a class or a tag"),
+        ({"people/a.js": "navigator.serviceWorker?.getRegistration();"}, "use lib/worker_registration.js"),
         ({"hooks/a.js": ""}, "named like a route"),
         ({"new/a.js": ""}, "has no layer"),
         ({"search/a.js": ""}, "not in FOLDERS"),

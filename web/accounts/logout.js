@@ -1,6 +1,7 @@
 // Ends the session in this browser. The document is reloaded, so nothing of the user stays in memory.
 import { connect } from '../raftogram.js';
 import { memory } from '../lib/memory.js';
+import { ownRegistration } from '../lib/worker_registration.js';
 import { eraseCopy } from '../offline/vault.js';
 import { OutboxStore } from '../compose/outbox_store.js';
 import { forgetRegistration, showBadge, unsubscribe } from '../push/push.js';
@@ -97,7 +98,7 @@ export async function finishLogout() {
   showBadge(0);
   await unsubscribe().catch(() => {}); // also if no node has confirmed the logout
   try {
-    const registration = await navigator.serviceWorker.getRegistration();
+    const registration = await ownRegistration();
     for (const notification of await registration?.getNotifications?.() ?? []) notification.close();
     await registration?.unregister();
     await caches.delete('raftogram');

@@ -4,6 +4,7 @@ import { labelOf } from '../people/channel_names.js';
 import { directory } from '../people/directory.js';
 import { groups } from '../groups/known_groups.js';
 import { isAttended } from '../lib/attendance.js';
+import { ownRegistration } from '../lib/worker_registration.js';
 import { isOutsideHours } from '../notifications/hours.js';
 import { scanHistory } from '../messages/history_scan.js';
 import { catalog } from '../markup/emoji.js';
@@ -249,7 +250,7 @@ export class Notices {
       this.#shown.get(channelId).notice?.close?.();
       this.#shown.delete(channelId);
     }
-    const registration = await navigator.serviceWorker?.getRegistration().catch(() => {});
+    const registration = await ownRegistration();
     for (const notice of await registration?.getNotifications?.() ?? []) if (isMeant(notice.tag)) notice.close();
   }
 }

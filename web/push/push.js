@@ -3,6 +3,7 @@
 import { part, setText } from '../lib/dom.js';
 import { explain, explainWrite } from '../lib/errors.js';
 import { memory } from '../lib/memory.js';
+import { ownRegistration, registerWorker } from '../lib/worker_registration.js';
 import { tab } from '../store/state.js';
 import { overrides } from '../store/overrides.js';
 import { sentences, t } from '../languages/translate.js';
@@ -28,12 +29,6 @@ const base64url = (bytes) => btoa(String.fromCharCode(...new Uint8Array(bytes ??
 
 /** Has what worker.js needs to renew a subscription: a service worker cannot read the session in localStorage. */
 const registrationCache = () => `raftogram.push ${new URL('.', window.location.href).href}`;
-
-/** Under a path prefix, another application's worker may cover the page too. */
-async function ownRegistration() {
-  const registration = await navigator.serviceWorker?.getRegistration().catch(() => undefined);
-  return registration?.scope === new URL('.', window.location.href).href ? registration : undefined;
-}
 
 /** Erases that copy of the session's token. */
 export const forgetRegistration = async () => { await window.caches?.delete(registrationCache()).catch(() => {}); };
@@ -136,8 +131,7 @@ export class Push {
       if (error.reason === 'PUSH_DISABLED') memory.pushUserId = '';
       throw error;
     });
-    await navigator.serviceWorker.register('service_worker.js');
-    const { pushManager } = await navigator.serviceWorker.ready;
+    const { pushManager } = await registerWorker();
     const earlier = await pushManager.getSubscription();
     // One that outlives another person's expired session would go on bringing their notifications.
     if (earlier && (memory.pushUserId !== userId || base64url(earlier.options.applicationServerKey) !== publicKey)) await unsubscribe();

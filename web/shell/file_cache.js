@@ -1,6 +1,7 @@
 // Registers the service worker, which keeps the web UI's files for when its node is down.
 import { finishLogout } from '../accounts/logout.js';
 import { loadAll, loadAllWhenActive } from '../lib/on_demand.js';
+import { registerWorker } from '../lib/worker_registration.js';
 
 const COMPLETE_AFTER_MS = 5000; // files that are loaded on demand must not compete with the first messages
 
@@ -20,8 +21,7 @@ async function keepFiles(firstHello) {
     const { serviceWorker } = navigator;
     // After an upgrade the previous release's worker is still active, and may not keep this release's files.
     if (serviceWorker.controller) serviceWorker.addEventListener('controllerchange', () => nameFiles(serviceWorker.controller));
-    await serviceWorker.register('service_worker.js');
-    nameFiles((await serviceWorker.ready).active);
+    nameFiles((await registerWorker()).active);
   } catch {
     setTimeout(loadAll, COMPLETE_AFTER_MS); // there is no service worker over plain http, or it is forbidden
   }

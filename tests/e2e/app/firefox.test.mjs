@@ -11,6 +11,15 @@ import { PASSWORD, SETUP_CODE, Team, join } from '../lib/team.mjs';
 let team;
 after(() => team?.stop());
 
+// Runs in the page.
+async function describeWorker() {
+  const { installing, waiting, active } = await navigator.serviceWorker.getRegistration() ?? {};
+  const states = Object.entries({ controller: navigator.serviceWorker.controller, installing, waiting, active })
+    .map(([name, worker]) => `${name}: ${worker?.state ?? 'none'}`);
+  const kept = (await (await caches.open('raftogram')).keys()).map(({ url }) => new URL(url).pathname);
+  return `${states.join(', ')}; kept: ${kept.join(' ')}`;
+}
+
 test('a person logs in, chats, and opens the page while its node is down', needs(runs(FIREFOX, '--version'), 'firefox-esr is not installed'), async (t) => {
   team = await Team.start(1);
   const [root, firefox] = await Promise.all([team.register(SETUP_CODE, 'root'), Firefox.start(t, joinPath(team.cluster.dir, 'firefox'))]);
@@ -29,7 +38,9 @@ test('a person logs in, chats, and opens the page while its node is down', needs
   assert.deepEqual(firefox.complaints, []);
 
   await until('the kept page', () => firefox.evaluate(async () => navigator.serviceWorker.controller !== null && Boolean(await caches.match('./'))),
-    { timeout: 120000, every: 250 });
+    { timeout: 120000, every: 250 }).catch(async (error) => {
+    assert.fail(`${error.message}\n${await firefox.evaluate(describeWorker).catch(String)}\nerrors: ${JSON.stringify(firefox.complaints)}`);
+  });
   await team.cluster.kill(0);
   await firefox.reload();
   await firefox.see('#banner', 'The connection is lost');

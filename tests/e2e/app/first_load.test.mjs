@@ -129,6 +129,33 @@ for (const [kind, options] of [['with', {}], ['without', WITHOUT_WORKER]]) {
   });
 }
 
+// In Firefox, such a lookup can make the tab drop its messages to the worker, which then never keeps the document.
+test('no tab looks the service worker up during its first registration, or waits for that to end', async (t) => {
+  const [balancer, context] = await Promise.all([startBalancer(t), newContext(t)]);
+  await context.addInitScript(() => {
+    const { locks, serviceWorker } = navigator;
+    if (!locks) return; // about:blank
+    const [getRegistration, request] = [serviceWorker.getRegistration.bind(serviceWorker), locks.request.bind(locks)];
+    window.lookups = 0;
+    serviceWorker.getRegistration = () => {
+      window.lookups += 1;
+      return getRegistration();
+    };
+    locks.request = (name, ...rest) => request(name, ...rest).finally(() => { window.isPushChecked ||= name === 'raftogram.push'; });
+  });
+  let release;
+  balancer.admit = (path) => path !== '/service_worker.js' || release || new Promise((done) => { release = done; });
+  const first = await visit(browser, balancer.url, { context, name: 'Ann' });
+  await until('the request for the worker', () => release);
+  const second = await visit(browser, balancer.url, { context });
+  await connected(second);
+  await second.keyboard.press('Shift'); // loads the parts
+  await until('the check of the push subscription', () => second.evaluate(() => window.isPushChecked));
+  assert.equal(await second.evaluate(() => window.lookups), 0);
+  release();
+  await until('the kept page', () => first.evaluate(() => caches.match('./').then(Boolean)));
+});
+
 test('a catalog loads beside the script, and only that one is kept, also over an upgrade', async (t) => {
   const [balancer, context] = await Promise.all([startBalancer(t), newContext(t, { locale: 'ja' })]);
   balancer.admit = (path) => !path.includes('chunk') || until('the catalog', () => balancer.served.some((each) => each.path.endsWith('/ja.json')));
