@@ -7,13 +7,17 @@
 static _Atomic int64_t booted_ms;       /* 0: unknown */
 static _Atomic int64_t rival_booted_ms; /* 0: none */
 static atomic_bool is_pending;
+static _Thread_local struct {
+    bool has_begun;
+    int64_t ms; /* 0: not read yet */
+} moment;
 
 static int64_t boot_ms(void)
 {
     return (int64_t)(clock_boot_ns(clock_system()) / NS_PER_MS);
 }
 
-int64_t cluster_time_ms(void)
+static int64_t read_ms(void)
 {
     const int64_t wall_ms = clock_wall_ms(clock_system());
     const int64_t base_ms = atomic_load_explicit(&booted_ms, memory_order_relaxed);
@@ -23,6 +27,27 @@ int64_t cluster_time_ms(void)
     }
     /* A pending time is only a lower bound, and the clock may have been corrected since. */
     return wall_ms > log_time_ms && cluster_time_is_pending() ? wall_ms : log_time_ms;
+}
+
+int64_t cluster_time_ms(void)
+{
+    if (moment.ms != 0) {
+        return moment.ms;
+    }
+    const int64_t now_ms = read_ms();
+    moment.ms = moment.has_begun ? now_ms : 0;
+    return now_ms;
+}
+
+void cluster_time_begin_moment(void)
+{
+    moment.has_begun = true;
+}
+
+void cluster_time_end_moment(void)
+{
+    moment.has_begun = false;
+    moment.ms = 0;
 }
 
 static uint64_t read_monotonic_ns(const struct clock *clock)

@@ -12,6 +12,9 @@
 /* Milliseconds since 1970. It is the wall clock if that is within the tolerance of log time, or if
  * none is set. */
 int64_t cluster_time_ms(void);
+/* Between the two, this thread reads the clocks only once. It must not wait meanwhile. */
+void cluster_time_begin_moment(void);
+void cluster_time_end_moment(void);
 /* The system's clocks, with that as wall time. */
 const struct clock *cluster_time_clock(void);
 /* Sets the log time of this moment; 0: none. */

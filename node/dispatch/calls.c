@@ -1,4 +1,5 @@
 /* Unary calls: from the handler through the node and a reader to the answer. */
+#include "base/cluster_time.h"
 #include "base/errors.h"
 #include "base/prefetch.h"
 #include "dispatch/dispatch_internal.h"
@@ -286,12 +287,14 @@ void dispatch_submit(struct dispatch *dispatch, struct dispatch_call *call)
 
 void dispatch_begin_burst(void)
 {
+    cluster_time_begin_moment();
     node_begin_burst();
 }
 
 void dispatch_end_burst(struct dispatch *dispatch)
 {
     node_end_burst(dispatch->node);
+    cluster_time_end_moment();
 }
 
 void dispatch_submit_in_chain(struct dispatch *dispatch, struct dispatch_call *call,
