@@ -24,6 +24,8 @@
  * connection, and the client might never read why. */
 #define DRAINED_BYTES_MAX (1u << 20)
 #define ADDRESS_TEXT_BYTES 64
+#define LARGE_RECORD_BYTES 16000 /* gRPC stays a little below the limit of 16 KiB */
+#define BULK_READ_BYTES 65536
 
 enum tls_state {
     TLS_SILENT,   /* nothing has come yet */
@@ -42,6 +44,7 @@ struct tls_port {
     uint32_t protected_count;
     struct list handshakes; /* the others, oldest first, by tls_connection.link */
     uint32_t handshake_count;
+    uint32_t bulk_count;
     uint32_t steps; /* of handshakes in this round */
     struct log_limit failures;
 };
@@ -57,6 +60,8 @@ struct tls_connection {
     bool wants_out;
     bool is_end_sent;
     bool has_client;
+    bool has_had_large_record;
+    bool is_bulk; /* it keeps its buffers */
     size_t drained;
     struct tls_client client;
 };
@@ -294,6 +299,7 @@ void tls_connection_destroy(struct tls_connection *connection)
 {
     if (connection != NULL) {
         leave_handshakes(connection);
+        connection->port->bulk_count -= connection->is_bulk;
         SSL_free(connection->ssl);
         free(connection);
     }
@@ -304,6 +310,20 @@ static void forget_errors(void)
 {
     if (ERR_peek_error() != 0) {
         ERR_clear_error();
+    }
+}
+
+/* OpenSSL otherwise allocates a buffer for each record, which makes glibc merge its free chunks.
+ * The new size applies to the next buffer, so none may be in use. */
+static void note_record(struct tls_connection *connection, size_t size)
+{
+    connection->has_had_large_record |= size >= LARGE_RECORD_BYTES;
+    if (connection->has_had_large_record && !connection->is_bulk && !connection->has_bytes &&
+        connection->port->bulk_count < TLS_BULK_CONNECTIONS_MAX) {
+        connection->is_bulk = true;
+        connection->port->bulk_count++;
+        SSL_set_default_read_buffer_len(connection->ssl, BULK_READ_BYTES);
+        SSL_clear_mode(connection->ssl, SSL_MODE_RELEASE_BUFFERS);
     }
 }
 
@@ -322,6 +342,7 @@ static ssize_t receive(struct tls_connection *connection, void *data, size_t siz
         has_paused || (error == SSL_ERROR_NONE && SSL_has_pending(connection->ssl) == 1);
     switch (error) {
     case SSL_ERROR_NONE:
+        note_record(connection, count);
         return (ssize_t)count;
     case SSL_ERROR_WANT_READ:
     case SSL_ERROR_WANT_WRITE:

@@ -128,6 +128,54 @@ static void test_bytes_that_left_the_socket_are_reported(void **state)
     close_pair(&pair);
 }
 
+/* Returns whether one read takes two full records from the socket. Checks that they arrive whole.
+ */
+static bool reads_ahead(struct tls_connection *server, SSL *client, int server_fd)
+{
+    static uint8_t sent[2][SSL3_RT_MAX_PLAIN_LENGTH], received[sizeof(sent)];
+    for (size_t i = 0; i < sizeof(sent); i++) {
+        sent[i % 2][i / 2] = (uint8_t)(i * 31 + (i >> 8));
+    }
+    assert_int_equal(SSL_write(client, sent[0], sizeof(*sent)), sizeof(*sent));
+    assert_int_equal(SSL_write(client, sent[1], sizeof(*sent)), sizeof(*sent));
+    assert_int_equal(tls_receive(server, received, sizeof(received)), sizeof(*sent));
+    int unread = 0;
+    assert_int_equal(ioctl(server_fd, FIONREAD, &unread), 0);
+    assert_true(unread > 0 || tls_has_bytes(server));
+    assert_int_equal(tls_receive(server, received + sizeof(*sent), sizeof(*sent)), sizeof(*sent));
+    assert_memory_equal(sent, received, sizeof(sent));
+    return unread == 0;
+}
+
+static void test_a_few_connections_with_large_records_get_a_large_buffer(void **state)
+{
+    enum { COUNT = TLS_BULK_CONNECTIONS_MAX + 1, LAST = COUNT - 1 };
+    struct pair pair;
+    struct tls_connection *servers[COUNT];
+    SSL *clients[COUNT];
+    int fds[COUNT][2];
+    open_pair(&pair, TLS_HTTP1);
+    for (int i = 0; i < COUNT; i++) {
+        open_socket(fds[i]);
+        assert_int_equal(tls_connection_create(pair.port, fds[i][0], &servers[i]), 0);
+        clients[i] = begin_client(&pair, fds[i][1]);
+        shake_hands(&pair, servers[i], clients[i]);
+        assert_false(reads_ahead(servers[i], clients[i], fds[i][0]));
+        assert_int_equal(reads_ahead(servers[i], clients[i], fds[i][0]), i < LAST);
+    }
+    tls_connection_destroy(servers[0]);
+    servers[0] = NULL;
+    assert_false(reads_ahead(servers[LAST], clients[LAST], fds[LAST][0]));
+    assert_true(reads_ahead(servers[LAST], clients[LAST], fds[LAST][0]));
+    for (int i = 0; i < COUNT; i++) {
+        tls_connection_destroy(servers[i]);
+        SSL_free(clients[i]);
+        close(fds[i][0]);
+        close(fds[i][1]);
+    }
+    close_pair(&pair);
+}
+
 static void test_plain_http_is_answered_and_hung_up_on(void **state)
 {
     static const char request[] = "GET / HTTP/1.1\r\n\r\n";
@@ -302,6 +350,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_large_messages_pass_a_full_socket_whole),
         cmocka_unit_test(test_bytes_that_left_the_socket_are_reported),
+        cmocka_unit_test(test_a_few_connections_with_large_records_get_a_large_buffer),
         cmocka_unit_test(test_plain_http_is_answered_and_hung_up_on),
         cmocka_unit_test(test_plain_http2_passes_for_a_refusal),
         cmocka_unit_test(test_a_crowd_of_handshakes_ends_only_its_later_ones),
