@@ -102,7 +102,6 @@ void chat_apply_begin(struct chat *chat)
     pthread_mutex_lock(&chat->lock);
     CHECK(!chat->is_batch_open);
     chat->is_batch_open = true;
-    chat->applier.member.is_known = false;
     pthread_mutex_unlock(&chat->lock);
 }
 

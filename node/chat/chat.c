@@ -298,6 +298,7 @@ static void replace(struct chat *chat, struct chat_backing *backing, struct gene
     chat->durable = *meta;
     chat->published = *meta;
     chat->applier.working = *meta;
+    chat->applier.member.is_known = false;
     chat->has_retry = false;
     chat->changes.is_lost = true;
     chat->arrivals.is_lost = true;

@@ -56,8 +56,8 @@ struct chat_read {
     struct chat_backing *backing;
 };
 
-/* The membership that was last looked up. It is forgotten with each batch and each changed record.
- */
+/* The membership that was last looked up. It is forgotten when a record changes or the store is
+ * replaced. */
 struct known_member {
     bool is_known;
     bool is_member;

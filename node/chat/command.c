@@ -104,9 +104,12 @@ static void note_send_options(struct buf *out, size_t begin, uint8_t version)
 
 static void append_guard(struct buf *out, size_t begin, const struct command_guard *guard)
 {
-    buf_append(out, guard->subject, sizeof(guard->subject));
-    buf_append(out, guard->token, sizeof(guard->token));
-    buf_append_u64(out, guard->as_of);
+    uint8_t *room = buf_extend(out, GUARD_BYTES);
+    if (room != NULL) {
+        memcpy(room, guard->subject, ACCOUNT_KEY_BYTES);
+        memcpy(room + ACCOUNT_KEY_BYTES, guard->token, ACCOUNT_KEY_BYTES);
+        store_u64(room + 2 * ACCOUNT_KEY_BYTES, guard->as_of);
+    }
     note_options(out, begin, COMMAND_ACCOUNT_FORMAT);
 }
 

@@ -313,10 +313,10 @@ void row_message_encode(uint64_t channel_number, const struct message *message, 
         fields_put_integer(body, message->author_size | (is_plain ? 0 : ROW_MESSAGE_HAS_FIELDS));
     body += fields_put_integer(body, message->client_id_size);
     if (!is_plain) {
-        uint8_t fields[MESSAGE_FIELDS * FIELDS_FIELD_BYTES_MAX];
-        size_t size = put_message_fields(fields, message);
-        body += fields_put_integer(body, size);
-        body += put_bytes(body, (struct bytes){fields, size});
+        static_assert(MESSAGE_FIELDS * (1 + FIELDS_INTEGER_BYTES_MAX) < 0x80,
+                      "their size takes one byte");
+        const size_t size = put_message_fields(body + 1, message);
+        body += fields_put_integer(body, size) + size;
     }
     put_bytes(body, (struct bytes){message->data, message_data_bytes(message)});
 }

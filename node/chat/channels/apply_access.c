@@ -34,7 +34,7 @@ static void begin(struct channel_access *access, const uint8_t sender[ACCOUNT_KE
     memcpy(access->sender, sender, sizeof(access->sender));
 }
 
-/* A sender with many messages in flight has them in one batch, and so is looked up once. */
+/* A sender of many messages in a row is looked up once. */
 static const struct known_member *find_member(struct record_access *records,
                                               const struct channel_access *access)
 {

@@ -187,7 +187,8 @@ int apply_send_message(struct chat *chat, const struct command *command, struct 
     if (channel == NULL) {
         return rc;
     }
-    if (access.facts.is_private) {
+    if (access.facts.is_private &&
+        (command->target_sequence != 0 || command->is_moderator != may_moderate)) {
         confined = *command;
         confine(&confined, may_moderate, access.floor);
         command = &confined;
