@@ -90,7 +90,7 @@ func invocationOf(ctx context.Context, d *Delivery) (*Invocation, error) {
 		ID: fmt.Sprintf("%s/%d", d.Channel, d.Sequence), User: d.Author, Channel: cmp.Or(stored.ChannelId, d.Channel),
 		Command: stored.Command, Text: stored.Text, ActionID: stored.ActionId, Value: stored.Value,
 		Sequence: stored.Sequence, Thread: stored.GetThreadSequence(), Type: stored.GetType(), Details: stored.GetDetails(),
-		delivery: d,
+		delivery: d, updates: steps{replaces: true}, views: steps{replaces: true},
 	}
 	if i.Type == "element" || i.Type == "" && i.Command == "" {
 		i.PressedChannel = stored.ChannelId

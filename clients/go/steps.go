@@ -9,6 +9,8 @@ import (
 // steps numbers the replies to a message, which gives them their ids. A call that repeats a failed one keeps its
 // number, because that one may be stored.
 type steps struct {
+	replaces bool // each call undoes the earlier ones, so only the last can be repeated
+
 	mu     sync.Mutex
 	count  uint64
 	failed []failedStep // since the last new number
@@ -25,7 +27,9 @@ func takeStep[T any](s *steps, content any, call func(number uint64) (T, error))
 	if err != nil {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.failed = append(s.failed, failedStep{fingerprint(content), number})
+		if !s.replaces || number == s.count {
+			s.failed = append(s.failed, failedStep{fingerprint(content), number})
+		}
 	}
 	return result, err
 }

@@ -72,7 +72,7 @@ async function invocationOf(reader, directId, message, interaction) {
   const { type = '', command } = interaction;
   const details = JSON.parse(interaction.details || '{}');
   const isPress = type ? type === 'element' : !command;
-  const steps = { answer: new Steps(), say: new Steps(), update: new Steps(), view: new Steps() };
+  const steps = { answer: new Steps(), say: new Steps(), update: new Steps({ replaces: true }), view: new Steps({ replaces: true }) };
   let previous = Promise.resolve('');
   /** @param {string} step */
   const idOf = (step) => { // Digests may complete in any order, and messages must keep theirs.
@@ -114,12 +114,12 @@ async function invocationOf(reader, directId, message, interaction) {
     pressedChannelId: isPress ? interaction.channelId : '',
     openModal: (view, options) => setView('OPEN', view, options),
     respond: setView,
-    answer: (content, options) => steps.answer.take(content, (number) => answer(`answer ${number}`, content, options)),
-    say: (content, options) => steps.say.take(content, (number) => send(`say ${number}`, { ...inThread, ...fieldsOf(content), channelId }, options)),
+    answer: (content, options) => steps.answer.take(fieldsOf(content), (number) => answer(`answer ${number}`, content, options)),
+    say: (content, options) => steps.say.take(fieldsOf(content), (number) => send(`say ${number}`, { ...inThread, ...fieldsOf(content), channelId }, options)),
     async update(content, options) {
       if (!isPress) throw new TypeError('update() is for presses and elements: nothing else has a message of the app');
       const target = { channelId: interaction.channelId, kind: 'EDIT', targetSequence: interaction.sequence };
-      return steps.update.take(content, (number) => send(`update ${number}`, { ...fieldsOf(content), ...target }, options));
+      return steps.update.take(fieldsOf(content), (number) => send(`update ${number}`, { ...fieldsOf(content), ...target }, options));
     },
   };
   return [invocation, () => answer('failure', FAILURE_NOTICE, { signal: reader.signal })];

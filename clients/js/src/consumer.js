@@ -225,7 +225,7 @@ export class Consumer {
       channelId,
       mentions,
       ack: () => this.#marks.advance(place, sequence),
-      reply: (content, options) => replies.take(content, async (number) => {
+      reply: (content, options) => replies.take(fieldsOf(content), async (number) => {
         const text = [name, firstId, sequence, number].join('\n');
         // Digests may complete in any order, and replies must keep theirs.
         previous = previous.then(() => this.#replyId(text));

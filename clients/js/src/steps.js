@@ -1,33 +1,36 @@
 // Numbers the replies to a message, which gives them their ids.
 
-/** @param {unknown} content */
-const fingerprint = (content) => JSON.stringify([content], (_, value) => (typeof value === 'bigint' ? `${value}` : value));
-
 /** A call that repeats a failed one keeps its number, because that one may be stored. */
 export class Steps {
+  #replaces;
   #count = 0;
-  /** @type {{ content: string, number: number }[]} since the last new number */
+  /** @type {{ text: string, number: number }[]} since the last new number */
   #failed = [];
+
+  /** With `replaces`, each call undoes the earlier ones, so only the last can be repeated. */
+  constructor({ replaces = false } = {}) {
+    this.#replaces = replaces;
+  }
 
   /**
    * @template T
-   * @param {unknown} content
+   * @param {object} content
    * @param {(number: number) => Promise<T>} call
    */
   async take(content, call) {
-    const number = this.#begin(content);
+    const text = JSON.stringify(content, (_, value) => (typeof value === 'bigint' || value instanceof Uint8Array ? `${value}` : value));
+    const number = this.#begin(text);
     try {
       return await call(number);
     } catch (error) {
-      this.#failed.push({ content: fingerprint(content), number });
+      if (!this.#replaces || number === this.#count) this.#failed.push({ text, number });
       throw error;
     }
   }
 
-  /** @param {unknown} content */
-  #begin(content) {
-    const text = this.#failed.length > 0 ? fingerprint(content) : '';
-    const at = this.#failed.findIndex((each) => each.content === text);
+  /** @param {string} text */
+  #begin(text) {
+    const at = this.#failed.findIndex((each) => each.text === text);
     if (at >= 0) return this.#failed.splice(at, 1)[0].number;
     this.#failed = [];
     return ++this.#count;

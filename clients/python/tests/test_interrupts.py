@@ -225,3 +225,22 @@ print(point)
     )
     assert points > 8
     assert b"in handler 8" in node.payloads
+
+
+@pytest.mark.parametrize("wait", WAITS)
+def test_a_wait_goes_on_after_a_handler_that_has_waited_too(node, wait):
+    points = run(
+        node,
+        f"""
+def on_signal():
+    global calls_completed
+    concurrent.futures.wait(futures)
+    calls_completed = -1
+for point in points:
+    futures = [client.submit('c', 'x')]
+    result = interrupt_at(point, lambda: {wait})[1]
+    assert set(getattr(result, 'done', result)) == set(futures)
+print(point)
+""",
+    )
+    assert points > 15

@@ -2,7 +2,6 @@
 
 import asyncio
 import builtins
-import collections
 import contextlib
 import copy
 import json
@@ -64,7 +63,7 @@ class BaseInvocation:
         self._message = message
         self._marks = marks
         self._sender = sender
-        self._steps: dict[str, Steps] = collections.defaultdict(Steps)
+        self._steps = {"answer": Steps(), "say": Steps(), "update": Steps(replaces=True), "view": Steps(replaces=True)}
 
     @contextlib.contextmanager
     def _next_id(self, method: str, request: pb.SendMessageRequest | apps_pb2.SetViewRequest) -> Iterator[str]:

@@ -35,7 +35,7 @@ class InterruptibleFuture(concurrent.futures.Future[T]):
         self._callbacks: collections.deque[Callable[[concurrent.futures.Future[T]], object]] = collections.deque()
         self._gate = threading.Lock()
         self._gate.acquire()
-        self._seen_done: dict[int, bool] = {}  # by thread; see _Watch
+        self._seen_done: dict[int, list[bool]] = {}  # by thread, in which a signal handler may wait too; see _Watch
         self._events: list[_WaiterEvent] = []
 
     def __repr__(self) -> str:
@@ -53,19 +53,19 @@ class InterruptibleFuture(concurrent.futures.Future[T]):
 
     def cancel(self) -> bool:
         if not self.done():
-            self._end(_CANCELLED)
+            self._outcomes.append(_CANCELLED)
+        if self.cancelled():
+            self._announce()  # again, if an earlier call was interrupted
         return self.cancelled()
 
     def set_running_or_notify_cancel(self) -> bool:
         return not self.cancelled()
 
     def set_result(self, result: T) -> None:
-        if not self._end((result, None)):
-            raise concurrent.futures.InvalidStateError
+        self._end((result, None))
 
     def set_exception(self, exception: BaseException | None) -> None:
-        if not self._end((None, exception)):
-            raise concurrent.futures.InvalidStateError
+        self._end((None, exception))
 
     def result(self, timeout: float | None = None) -> T:
         if (error := self.exception(timeout)) is not None:
@@ -79,9 +79,12 @@ class InterruptibleFuture(concurrent.futures.Future[T]):
         return self._outcomes[0][1]
 
     def add_done_callback(self, fn: Callable[[concurrent.futures.Future[T]], object]) -> None:
-        self._callbacks.append(fn)
         if self.done():
-            self._call_back()
+            self._call(fn)
+        else:
+            self._callbacks.append(fn)
+            if self.done():
+                self._call_back()
 
     def _wait(self, timeout: float | None) -> None:
         deadline = _deadline(timeout)
@@ -92,27 +95,33 @@ class InterruptibleFuture(concurrent.futures.Future[T]):
             if self._gate.acquire(timeout=min(left, _SIGNAL_CHECK_S)):
                 self._gate.release()  # for other waiting threads
 
-    def _end(self, outcome: _Outcome) -> bool:
+    def _end(self, outcome: _Outcome) -> None:
         self._outcomes.append(outcome)
         if self._outcomes[0] is not outcome:
-            return False
-        with contextlib.suppress(RuntimeError):  # Two threads have cancelled it.
+            raise concurrent.futures.InvalidStateError
+        self._announce()
+
+    def _announce(self) -> None:
+        with contextlib.suppress(RuntimeError):  # It was cancelled twice.
             self._gate.release()
         for event in self._events[:]:
             event.ended.put(self)
         self._call_back()
-        return True
 
     def _call_back(self) -> None:
-        while self._callbacks:
-            try:
-                callback = self._callbacks.popleft()
-            except IndexError:  # Another thread has taken it.
-                return
-            try:
-                callback(self)
-            except Exception:
-                _log.exception("exception calling callback for %r", self)
+        with contextlib.suppress(IndexError):  # Another thread has taken the last one.
+            while self._callbacks:
+                self._call(self._callbacks.popleft())
+
+    def _call(self, callback: Callable[[concurrent.futures.Future[T]], object]) -> None:
+        try:
+            callback(self)
+        except Exception:
+            _log.exception("exception calling callback for %r", self)
+
+    def _get_snapshot(self) -> tuple[bool, bool, T | None, BaseException | None]:
+        """What `asyncio.wrap_future` uses after Python 3.14."""
+        return (True, self.cancelled(), *self._outcomes[0]) if self.done() else (False, False, None, None)
 
     # What `concurrent.futures.wait` and `as_completed` use.
 
@@ -124,7 +133,8 @@ class InterruptibleFuture(concurrent.futures.Future[T]):
 
     @property
     def _state(self) -> str:  # type: ignore[override]
-        return "FINISHED" if self._seen_done[threading.get_ident()] else "PENDING"
+        seen = self._seen_done.get(threading.get_ident()) or [self.done()]
+        return "FINISHED" if seen[-1] else "PENDING"
 
 
 class _Watch:
@@ -138,12 +148,15 @@ class _Watch:
         self._future = future
 
     def acquire(self) -> None:
-        self._future._seen_done[threading.get_ident()] = self._future.done()
+        self._future._seen_done.setdefault(threading.get_ident(), []).append(self._future.done())
 
-    def release(self, *exception: object) -> None:
+    def release(self) -> None:
+        self._future._seen_done[threading.get_ident()].pop()
+
+    def __exit__(self, *exception: object) -> None:
         pass
 
-    __enter__ = __exit__ = release
+    __enter__ = __exit__
 
     def append(self, waiter: Any) -> None:  # noqa: ANN401 (Its class is private.)
         if not isinstance(waiter.event, _WaiterEvent):
@@ -178,8 +191,11 @@ class _WaiterEvent:
     def wait(self, timeout: float | None) -> None:
         deadline = _deadline(timeout)
         while not self.ended.empty() or (not self._is_set and time.monotonic() < deadline):
-            with contextlib.suppress(queue.Empty):
-                future = self.ended.get(timeout=max(0, min(deadline - time.monotonic(), _SIGNAL_CHECK_S)))
+            try:
+                ended = [self.ended.get(timeout=max(0, min(deadline - time.monotonic(), _SIGNAL_CHECK_S)))]
+            except queue.Empty:  # An interrupted cancel() may have told nobody.
+                ended = [future for future in self.expected if future.done()]
+            for future in ended:
                 if future is not None and future in self.expected:
                     self.expected.remove(future)
                     self._report(future)

@@ -33,14 +33,14 @@ class Marks:
         self._loop = asyncio.get_running_loop()
         self._writer: asyncio.Task[None] | None = None
         self._failure: Error | None = None
-        self._arrivals: Handover[tuple[Place, int]] = Handover()  # taken once in each round of writes
+        self._arrivals: Handover[tuple[Place, int]] = Handover()  # of at most _MERGE_INTERVAL_S
         self._unwritten: dict[Place, int] = {}
         self._is_closed = False
 
     def advance(self, place: Place, sequence: int) -> None:
         self._cluster.check_process()
         if not self._is_closed:
-            self._arrivals.put((place, sequence), self._loop.call_soon_threadsafe, self._start)
+            self._arrivals.put((place, sequence), self._loop.call_soon_threadsafe, self._start_soon)
 
     async def store(self, marks: dict[Place, int], timeout: float) -> None:
         """Writes marks, and waits for them."""
@@ -49,7 +49,6 @@ class Marks:
         self._start()
         if self._writer is not None:
             await asyncio.wait([self._writer], timeout=timeout)
-        self._admit()
         if self._unwritten:
             raise self._failure or DeadlineExceededError(self._cluster.last_failure, outcome_unknown=True)
 
@@ -74,11 +73,17 @@ class Marks:
             for place, sequence in self._arrivals.take():
                 self._unwritten[place] = max(sequence, self._unwritten.get(place, 0))
 
-    def _start(self) -> None:
+    def _start_soon(self) -> None:
+        """While the writer is busy, the loop need not wake up for each mark."""
         if self._writer is None or self._writer.done():
-            self._admit()
-            if self._unwritten and not self._cluster.is_closed:
-                self._writer = self._cluster.spawn(self._write_all())
+            self._start()
+        else:
+            self._loop.call_later(_MERGE_INTERVAL_S, self._start)
+
+    def _start(self) -> None:
+        self._admit()
+        if self._unwritten and not self._cluster.is_closed and (self._writer is None or self._writer.done()):
+            self._writer = self._cluster.spawn(self._write_all())
 
     async def _write_all(self) -> None:
         while self._unwritten:

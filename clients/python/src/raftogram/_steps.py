@@ -15,7 +15,8 @@ class Step:
 class Steps:
     """A call that repeats a failed one keeps its number, because that one may be stored."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, replaces: bool = False) -> None:
+        self._replaces = replaces  # Each call undoes the earlier ones, so only the last can be repeated.
         self._count = 0
         self._failed: list[Step] = []  # since the last new number
 
@@ -31,5 +32,5 @@ class Steps:
         return step.number
 
     def fail(self, step: Step) -> None:
-        if step.number:
+        if step.number and (not self._replaces or step.number == self._count):
             self._failed.append(step)

@@ -1,0 +1,23 @@
+// Which calls take the number of a failed one.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Steps } from '../src/steps.js';
+
+const succeed = async (number) => number;
+const fail = () => Promise.reject(new Error('timed out'));
+
+for (const [replaces, expected] of [[false, 1], [true, 3]]) {
+  test(`a call that fails after a later one ${replaces ? 'cannot' : 'can'} be repeated if replaces is ${replaces}`, async () => {
+    const steps = new Steps({ replaces });
+    await assert.rejects(steps.take({ text: 'a' }, () => steps.take({ text: 'b' }, succeed).then(fail)));
+    assert.equal(await steps.take({ text: 'a' }, succeed), expected);
+  });
+}
+
+test('a call is known by what it had when it began', async () => {
+  const [steps, content] = [new Steps(), { text: 'a' }];
+  const first = steps.take(content, fail);
+  content.text = 'b';
+  await assert.rejects(first);
+  assert.equal(await steps.take(content, succeed), 2);
+});
