@@ -92,13 +92,15 @@ export async function leaveSession(client, session, reason) {
   window.location.reload();
 }
 
+const REGISTRATION_WAIT_MS = 2000; // another tab may be registering the worker
+
 // The service worker's files are erased only after the reload, which needs them if the node is down.
 export async function finishLogout() {
   if (!tabNotes.take('erased') || loadSession()) return;
   showBadge(0);
   await unsubscribe().catch(() => {}); // also if no node has confirmed the logout
   try {
-    const registration = await ownRegistration();
+    const registration = await ownRegistration(REGISTRATION_WAIT_MS);
     for (const notification of await registration?.getNotifications?.() ?? []) notification.close();
     await registration?.unregister();
     await caches.delete('raftogram');

@@ -2,24 +2,26 @@
 // would return a registration without a worker. It may then mark the new worker as redundant in that tab, and silently
 // drop every message to it.
 
-const LOCK = 'raftogram.registration';
+const scope = () => new URL('.', window.location.href).href;
+const lockName = () => `raftogram.registration ${scope()}`;
 
 /**
- * Resolves to nothing during the first registration, instead of waiting for a node that may be down.
+ * Resolves to nothing if the first registration takes longer than `waitMs`, because its node may be down.
  * @returns {Promise<ServiceWorkerRegistration | undefined>}
  */
-export async function ownRegistration() {
+export async function ownRegistration(waitMs = 0) {
   const find = () => navigator.serviceWorker?.getRegistration();
-  const found = navigator.locks?.request(LOCK, { mode: 'shared', ifAvailable: true }, (lock) => lock && find()) ?? find();
+  const patience = waitMs ? { signal: AbortSignal.timeout(waitMs) } : { ifAvailable: true };
+  const found = navigator.locks?.request(lockName(), { mode: 'shared', ...patience }, (lock) => lock && find()) ?? find();
   const registration = await found?.catch(() => undefined);
   // Under a path prefix, another application's worker may cover the page too.
-  return registration?.scope === new URL('.', window.location.href).href ? registration : undefined;
+  return registration?.scope === scope() ? registration : undefined;
 }
 
 /** Resolves to the registration once its worker is active. Rejects if there can be no service worker. */
 export async function registerWorker() {
   const register = () => navigator.serviceWorker.register('service_worker.js');
   const isFirst = !(await ownRegistration())?.active;
-  await (isFirst && navigator.locks ? navigator.locks.request(LOCK, register) : register());
+  await (isFirst && navigator.locks ? navigator.locks.request(lockName(), register) : register());
   return navigator.serviceWorker.ready;
 }
