@@ -12,7 +12,7 @@
 /* Milliseconds since 1970. It is the wall clock if that is within the tolerance of log time, or if
  * none is set. */
 int64_t cluster_time_ms(void);
-/* Between the two, this thread reads the clocks only once. It must not wait meanwhile. */
+/* Between the two, this thread reads the clocks only once. So a moment must be short. */
 void cluster_time_begin_moment(void);
 void cluster_time_end_moment(void);
 /* The system's clocks, with that as wall time. */

@@ -391,7 +391,8 @@ void dispatch_get_cluster_id(const struct dispatch *dispatch, char out[CLUSTER_I
 /* Submits a call. Calls that one thread submits one after the other are proposed in that order. */
 void dispatch_submit(struct dispatch *dispatch, struct dispatch_call *call);
 /* Around many calls of dispatch_submit() on this thread, for example all requests that one look at
- * the sockets has found: the node is woken for many at a time. */
+ * the sockets has found: the node is woken for many at a time, and their credentials are all judged
+ * by the time of the first. */
 void dispatch_begin_burst(void);
 void dispatch_end_burst(struct dispatch *dispatch);
 /* Completes a call. Must be called once after each ready(). */

@@ -135,8 +135,8 @@ static size_t read_some(struct net_connection *connection, size_t size)
     return count > 0 ? (size_t)count : 0;
 }
 
-/* A client on this host may have lost its core to this thread, and cannot send more until it waits.
- * It does so only after input that took longer than the wait, which leaves out uploads. */
+/* A client on this host may have lost its core to this thread, and cannot send more until the
+ * thread waits. Uploads are handled too quickly to cause a wait. */
 static bool await_record(const struct net_connection *connection, uint64_t begin_ns)
 {
     struct pollfd socket = {.fd = connection->watcher.fd, .events = POLLIN};

@@ -314,7 +314,8 @@ static void forget_errors(void)
 }
 
 /* OpenSSL otherwise allocates a buffer for each record, which makes glibc merge its free chunks.
- * The new size applies to the next buffer, so none may be in use. */
+ * The new size applies to the next buffer, so none may be in use. From OpenSSL 3.2 on, it applies
+ * only after a change of keys. */
 static void note_record(struct tls_connection *connection, size_t size)
 {
     connection->has_had_large_record |= size >= LARGE_RECORD_BYTES;
@@ -324,6 +325,7 @@ static void note_record(struct tls_connection *connection, size_t size)
         connection->port->bulk_count++;
         SSL_set_default_read_buffer_len(connection->ssl, BULK_READ_BYTES);
         SSL_clear_mode(connection->ssl, SSL_MODE_RELEASE_BUFFERS);
+        SSL_set_mode(connection->ssl, 0); /* From 3.2 on, only this tells the record layer. */
     }
 }
 

@@ -28,7 +28,7 @@
 
 #define TLS_HANDSHAKES_MAX 256
 #define TLS_STEPS_MAX 8
-/* Of a port: the first that have sent a large record keep 81 KiB of buffers until they end. */
+/* Of a port: the first that have sent a large record keep up to 81 KiB until they end. */
 #define TLS_BULK_CONNECTIONS_MAX 16
 #define TLS_NAME_BYTES_MAX 255
 #define TLS_SESSION_SECONDS (12L * 3600)

@@ -154,6 +154,7 @@ static void test_a_few_connections_with_large_records_get_a_large_buffer(void **
     struct tls_connection *servers[COUNT];
     SSL *clients[COUNT];
     int fds[COUNT][2];
+    const bool may_grow = OPENSSL_version_major() == 3 && OPENSSL_version_minor() < 2;
     open_pair(&pair, TLS_HTTP1);
     for (int i = 0; i < COUNT; i++) {
         open_socket(fds[i]);
@@ -161,12 +162,12 @@ static void test_a_few_connections_with_large_records_get_a_large_buffer(void **
         clients[i] = begin_client(&pair, fds[i][1]);
         shake_hands(&pair, servers[i], clients[i]);
         assert_false(reads_ahead(servers[i], clients[i], fds[i][0]));
-        assert_int_equal(reads_ahead(servers[i], clients[i], fds[i][0]), i < LAST);
+        assert_int_equal(reads_ahead(servers[i], clients[i], fds[i][0]), may_grow && i < LAST);
     }
     tls_connection_destroy(servers[0]);
     servers[0] = NULL;
     assert_false(reads_ahead(servers[LAST], clients[LAST], fds[LAST][0]));
-    assert_true(reads_ahead(servers[LAST], clients[LAST], fds[LAST][0]));
+    assert_int_equal(reads_ahead(servers[LAST], clients[LAST], fds[LAST][0]), may_grow);
     for (int i = 0; i < COUNT; i++) {
         tls_connection_destroy(servers[i]);
         SSL_free(clients[i]);
