@@ -9,7 +9,7 @@ import (
 // steps numbers the replies to a message, which gives them their ids. A call that repeats a failed one keeps its
 // number, because that one may be stored.
 type steps struct {
-	replaces bool // each call undoes the earlier ones, so only the last can be repeated
+	replaces bool // a call may undo earlier ones, so only the last can be repeated
 
 	mu     sync.Mutex
 	count  uint64

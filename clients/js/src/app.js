@@ -97,9 +97,10 @@ async function invocationOf(reader, directId, message, interaction) {
   };
   /** @param {any} operation @param {import('./index.js').Json} [content] @param {import('./index.js').CallOptions} [options] */
   const setView = (operation, content, options) => steps.view.take([operation, content], async (number) => {
+    const given = { [operation === 'REJECT' ? 'errors' : 'content']: jsonOf(content) };
     const request = { operation, trigger: { channelId: directId, sequence: message.sequence }, requestId: await idOf(`view ${number}`) };
     reader.clusterId();
-    return (await reader.client.call('SetView', { ...request, [operation === 'REJECT' ? 'errors' : 'content']: jsonOf(content) }, options)).view;
+    return (await reader.client.call('SetView', { ...request, ...given }, options)).view;
   });
   /** @type {Invocation} */
   const invocation = {

@@ -226,6 +226,7 @@ export class Consumer {
       mentions,
       ack: () => this.#marks.advance(place, sequence),
       reply: (content, options) => replies.take(fieldsOf(content), async (number) => {
+        const fields = { ...fieldsOf(content) }; // The caller may change its object meanwhile.
         const text = [name, firstId, sequence, number].join('\n');
         // Digests may complete in any order, and replies must keep theirs.
         previous = previous.then(() => this.#replyId(text));
@@ -234,7 +235,7 @@ export class Consumer {
         return this.#host.client.send({
           authorId: this.#options.name,
           targetSequence: kind === 'MESSAGE' ? sequence : undefined,
-          ...fieldsOf(content),
+          ...fields,
           channelId,
           clientMessageId,
         }, options).catch((error) => {

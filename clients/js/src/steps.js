@@ -1,5 +1,16 @@
 // Numbers the replies to a message, which gives them their ids.
 
+/**
+ * Looks at the member itself, because `value` is the result of a Buffer's toJSON.
+ * @this {any}
+ * @param {string} key
+ * @param {unknown} value
+ */
+function asText(key, value) {
+  if (this[key] instanceof Uint8Array) return this[key].join();
+  return typeof value === 'bigint' ? `${value}` : value;
+}
+
 /** A call that repeats a failed one keeps its number, because that one may be stored. */
 export class Steps {
   #replaces;
@@ -7,7 +18,7 @@ export class Steps {
   /** @type {{ text: string, number: number }[]} since the last new number */
   #failed = [];
 
-  /** With `replaces`, each call undoes the earlier ones, so only the last can be repeated. */
+  /** With `replaces`, a call may undo earlier ones, so only the last can be repeated. */
   constructor({ replaces = false } = {}) {
     this.#replaces = replaces;
   }
@@ -18,7 +29,7 @@ export class Steps {
    * @param {(number: number) => Promise<T>} call
    */
   async take(content, call) {
-    const text = JSON.stringify(content, (_, value) => (typeof value === 'bigint' || value instanceof Uint8Array ? `${value}` : value));
+    const text = JSON.stringify(content, asText);
     const number = this.#begin(text);
     try {
       return await call(number);

@@ -244,3 +244,21 @@ print(point)
 """,
     )
     assert points > 15
+
+
+def test_a_waiting_thread_learns_of_an_interrupted_cancel(node):
+    node.may_store.clear()
+    body = """
+with concurrent.futures.ThreadPoolExecutor() as threads:
+    for point in points:
+        future = client.submit('c', 'x')
+        waits = [threads.submit(concurrent.futures.wait, [future]), threads.submit(future.result)]
+        interrupt_at(point, future.cancel)
+        if not future.cancelled():
+            future.cancel()
+        assert waits[0].result().done == {future}
+        assert isinstance(waits[1].exception(), concurrent.futures.CancelledError)
+client.close(0)
+print(point)
+"""
+    assert run(node, body) > 8

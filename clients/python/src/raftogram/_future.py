@@ -93,7 +93,7 @@ class InterruptibleFuture(concurrent.futures.Future[T]):
             if left <= 0:
                 raise TimeoutError
             if self._gate.acquire(timeout=min(left, _SIGNAL_CHECK_S)):
-                self._gate.release()  # for other waiting threads
+                self._open_gate()  # for other waiting threads
 
     def _end(self, outcome: _Outcome) -> None:
         self._outcomes.append(outcome)
@@ -101,9 +101,12 @@ class InterruptibleFuture(concurrent.futures.Future[T]):
             raise concurrent.futures.InvalidStateError
         self._announce()
 
-    def _announce(self) -> None:
-        with contextlib.suppress(RuntimeError):  # It was cancelled twice.
+    def _open_gate(self) -> None:
+        with contextlib.suppress(RuntimeError):  # Each cancel() opens it.
             self._gate.release()
+
+    def _announce(self) -> None:
+        self._open_gate()
         for event in self._events[:]:
             event.ended.put(self)
         self._call_back()

@@ -32,6 +32,7 @@ class Marks:
         self._cluster = cluster
         self._loop = asyncio.get_running_loop()
         self._writer: asyncio.Task[None] | None = None
+        self._timer: asyncio.TimerHandle | None = None
         self._failure: Error | None = None
         self._arrivals: Handover[tuple[Place, int]] = Handover()  # of at most _MERGE_INTERVAL_S
         self._unwritten: dict[Place, int] = {}
@@ -75,12 +76,17 @@ class Marks:
 
     def _start_soon(self) -> None:
         """While the writer is busy, the loop need not wake up for each mark."""
+        if self._is_closed:
+            return
         if self._writer is None or self._writer.done():
             self._start()
-        else:
-            self._loop.call_later(_MERGE_INTERVAL_S, self._start)
+        elif self._timer is None:
+            self._timer = self._loop.call_later(_MERGE_INTERVAL_S, self._start)
 
     def _start(self) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+            self._timer = None
         self._admit()
         if self._unwritten and not self._cluster.is_closed and (self._writer is None or self._writer.done()):
             self._writer = self._cluster.spawn(self._write_all())

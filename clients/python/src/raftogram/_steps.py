@@ -16,7 +16,7 @@ class Steps:
     """A call that repeats a failed one keeps its number, because that one may be stored."""
 
     def __init__(self, *, replaces: bool = False) -> None:
-        self._replaces = replaces  # Each call undoes the earlier ones, so only the last can be repeated.
+        self._replaces = replaces  # A call may undo earlier ones, so only the last can be repeated.
         self._count = 0
         self._failed: list[Step] = []  # since the last new number
 
