@@ -136,7 +136,7 @@ static size_t read_some(struct net_connection *connection, size_t size)
 }
 
 /* A client on this host may have lost its core to this thread, and cannot send more until the
- * thread waits. Uploads are handled too quickly to cause a wait. */
+ * thread waits. An upload is usually handled too quickly to cause a wait. */
 static bool await_record(const struct net_connection *connection, uint64_t begin_ns)
 {
     struct pollfd socket = {.fd = connection->watcher.fd, .events = POLLIN};

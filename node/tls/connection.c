@@ -325,7 +325,7 @@ static void note_record(struct tls_connection *connection, size_t size)
         connection->port->bulk_count++;
         SSL_set_default_read_buffer_len(connection->ssl, BULK_READ_BYTES);
         SSL_clear_mode(connection->ssl, SSL_MODE_RELEASE_BUFFERS);
-        SSL_set_mode(connection->ssl, 0); /* From 3.2 on, only this tells the record layer. */
+        SSL_set_mode(connection->ssl, 0); /* From 3.2 on, only this tells the reading side. */
     }
 }
 
