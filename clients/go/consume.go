@@ -66,7 +66,7 @@ func (d *Delivery) Mentions() bool {
 
 // Reply sends a reply, and returns its sequence. Its ID depends only on the consumer's name, the message and the number
 // of replies to it so far. If the message is delivered again after a crash, its replies are therefore not stored twice.
-// Neither is a reply that repeats a failed one, with nothing else in between.
+// Neither is a reply that repeats a failed one.
 // If the cluster has been restored since the message was read, the error is a [*ClusterChangedError].
 //
 // The reasons CHANNEL_ARCHIVED and CHANNEL_RESTRICTED, and in the inbox also FORBIDDEN, finish the message, whatever the

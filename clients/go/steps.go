@@ -6,6 +6,8 @@ import (
 	"sync"
 )
 
+const failedStepsMax = 100
+
 // steps numbers the replies to a message, which gives them their ids. A call that repeats a failed one keeps its
 // number, because that one may be stored.
 type steps struct {
@@ -13,7 +15,7 @@ type steps struct {
 
 	mu     sync.Mutex
 	count  uint64
-	failed []failedStep // since the last new number
+	failed []failedStep
 }
 
 type failedStep struct {
@@ -29,6 +31,7 @@ func takeStep[T any](s *steps, content any, call func(number uint64) (T, error))
 		defer s.mu.Unlock()
 		if !s.replaces || number == s.count {
 			s.failed = append(s.failed, failedStep{fingerprint(content), number})
+			s.failed = s.failed[max(0, len(s.failed)-failedStepsMax):]
 		}
 	}
 	return result, err
@@ -45,7 +48,9 @@ func (s *steps) begin(content any) uint64 {
 			return number
 		}
 	}
-	s.failed = nil
+	if s.replaces {
+		s.failed = nil
+	}
 	s.count++
 	return s.count
 }

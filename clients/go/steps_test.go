@@ -18,3 +18,15 @@ func TestOnlyTheLastUpdateCanBeRepeated(t *testing.T) {
 		}
 	}
 }
+
+func TestRepliesThatFailedOneAfterTheOtherKeepTheirNumbers(t *testing.T) {
+	s := &steps{}
+	for _, text := range []string{"a", "b"} {
+		_, _ = takeStep(s, text, func(uint64) (uint64, error) { return 0, errors.New("timed out") })
+	}
+	for i, text := range []string{"a", "b", "a"} {
+		if got := s.begin(text); got != uint64(i+1) {
+			t.Errorf("call %d has the number %d", i+1, got)
+		}
+	}
+}

@@ -21,3 +21,9 @@ test('a call is known by what it had when it began', async () => {
   await assert.rejects(first);
   assert.equal(await steps.take(content, succeed), 2);
 });
+
+test('replies that have failed one after the other keep their numbers, whatever the order of their keys', async () => {
+  const steps = new Steps();
+  for (const text of 'ab') await assert.rejects(steps.take({ text, inThread: true }, fail));
+  assert.deepEqual(await Promise.all([...'aba'].map((text) => steps.take({ inThread: true, text }, succeed))), [1, 2, 3]);
+});

@@ -3,6 +3,7 @@
 from google.protobuf.message import Message
 
 UNNUMBERED = "re-"  # the id of a request until it has its number
+_FAILED_MAX = 100
 
 
 class Step:
@@ -18,7 +19,7 @@ class Steps:
     def __init__(self, *, replaces: bool = False) -> None:
         self._replaces = replaces  # A call may undo earlier ones, so only the last can be repeated.
         self._count = 0
-        self._failed: list[Step] = []  # since the last new number
+        self._failed: list[Step] = []
 
     def begin(self, step: Step, request: Message) -> int:
         step.content = request.SerializeToString(deterministic=True)
@@ -28,9 +29,10 @@ class Steps:
                 self._failed = [each for each in self._failed if each.number != step.number]
                 return step.number
         step.number = self._count = self._count + 1
-        self._failed = []
+        if self._replaces:
+            self._failed = []
         return step.number
 
     def fail(self, step: Step) -> None:
         if step.number and (not self._replaces or step.number == self._count):
-            self._failed.append(step)
+            self._failed = [*self._failed, step][-_FAILED_MAX:]
