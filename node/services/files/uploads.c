@@ -362,22 +362,30 @@ struct upload_step *upload_take_chunk(struct dispatch_upload *upload)
     return LIST_ENTRY(link, struct upload_step, link);
 }
 
-/* The earlier upload with the same key is removed first, which frees its quota for this one. */
+/* The earlier upload with the same key is removed first, which frees its quota for this one. One
+ * that has not begun yet cannot be removed, so it gives way by itself. */
 static struct upload_step *next_opening_step(struct dispatch_upload *upload)
 {
     struct keyed_upload *last = &upload->uploads->keyed[upload->key % UPLOAD_KEYS_MAX];
-    const bool must_replace = upload->key != 0 && last->key == upload->key && !upload->has_replaced;
-    struct upload_step *step =
-        must_replace ? upload_step_create(upload, FILE_ABORT, 0, FILE_ID_BYTES) : NULL;
-    upload->has_replaced = true;
-    if (step != NULL) {
-        step->is_replacing = true;
-        memcpy(step->data, last->id, FILE_ID_BYTES);
-        return step;
-    }
-    if (upload->key != 0) {
+    const bool has_same_key = upload->key != 0 && last->key == upload->key;
+    if (upload->key != 0 && !upload->has_replaced) {
+        struct upload_step *step =
+            has_same_key ? upload_step_create(upload, FILE_ABORT, 0, FILE_ID_BYTES) : NULL;
+        if (step != NULL) {
+            step->is_replacing = true;
+            memcpy(step->data, last->id, FILE_ID_BYTES);
+        }
+        upload->has_replaced = true;
         last->key = upload->key;
         memcpy(last->id, upload->id, FILE_ID_BYTES);
+        if (step != NULL) {
+            return step;
+        }
+    } else if (has_same_key && memcmp(last->id, upload->id, FILE_ID_BYTES) != 0) {
+        struct dispatch_status status;
+        dispatch_status_of_refusal(COMMAND_UPLOAD_LOST, &status);
+        upload_fail(upload, &status);
+        return NULL;
     }
     upload->may_be_in_log = true;
     return create_or_fail(upload, upload->phase == UPLOAD_IN_LOG ? FILE_BEGIN : FILE_BEGIN_OBJECT,

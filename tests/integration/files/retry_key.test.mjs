@@ -25,5 +25,12 @@ for (const place of ['the store', 'S3']) {
     await put(team.root);
     const responses = await Promise.all(ids.map((id) => download(node, id, ann)));
     assert.deepEqual(responses.map(({ status }) => status), [200, ...Array(21).fill(404), 200]);
+
+    // A browser repeats a broken request at once, while the node may still be opening the first.
+    const attempts = await Promise.all(Array.from({ length: 12 }, () =>
+      exchange(node, `${uploadPath('a', 'x')}&retryKey=k`, { method: 'POST', headers: ann, body: Buffer.alloc(10) })));
+    assert.deepEqual(attempts.map(verdictOf).filter((verdict) => !/^200$|UPLOAD_LOST/.test(verdict)), []);
+    const stored = await Promise.all(attempts.filter(({ status }) => status === 200).map(({ json }) => download(node, json.fileId, ann)));
+    assert.equal(stored.filter(({ status }) => status === 200).length, 1);
   });
 }
