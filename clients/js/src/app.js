@@ -96,8 +96,8 @@ async function invocationOf(reader, directId, message, interaction) {
     });
   };
   /** @param {any} operation @param {import('./index.js').Json} [content] @param {import('./index.js').CallOptions} [options] */
-  const setView = (operation, content, options) => steps.view.take([operation, content], async (number) => {
-    const given = { [operation === 'REJECT' ? 'errors' : 'content']: jsonOf(content) };
+  const setView = (operation, content, options) => steps.view.take({ operation, content }, async (number, fields) => {
+    const given = { [operation === 'REJECT' ? 'errors' : 'content']: jsonOf(fields.content) };
     const request = { operation, trigger: { channelId: directId, sequence: message.sequence }, requestId: await idOf(`view ${number}`) };
     reader.clusterId();
     return (await reader.client.call('SetView', { ...request, ...given }, options)).view;
@@ -115,12 +115,12 @@ async function invocationOf(reader, directId, message, interaction) {
     pressedChannelId: isPress ? interaction.channelId : '',
     openModal: (view, options) => setView('OPEN', view, options),
     respond: setView,
-    answer: (content, options) => steps.answer.take(fieldsOf(content), (number) => answer(`answer ${number}`, content, options)),
-    say: (content, options) => steps.say.take(fieldsOf(content), (number) => send(`say ${number}`, { ...inThread, ...fieldsOf(content), channelId }, options)),
+    answer: (content, options) => steps.answer.take(fieldsOf(content), (number, fields) => answer(`answer ${number}`, fields, options)),
+    say: (content, options) => steps.say.take(fieldsOf(content), (number, fields) => send(`say ${number}`, { ...inThread, ...fields, channelId }, options)),
     async update(content, options) {
       if (!isPress) throw new TypeError('update() is for presses and elements: nothing else has a message of the app');
       const target = { channelId: interaction.channelId, kind: 'EDIT', targetSequence: interaction.sequence };
-      return steps.update.take(fieldsOf(content), (number) => send(`update ${number}`, { ...fieldsOf(content), ...target }, options));
+      return steps.update.take(fieldsOf(content), (number, fields) => send(`update ${number}`, { ...fields, ...target }, options));
     },
   };
   return [invocation, () => answer('failure', FAILURE_NOTICE, { signal: reader.signal })];

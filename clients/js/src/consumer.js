@@ -225,8 +225,7 @@ export class Consumer {
       channelId,
       mentions,
       ack: () => this.#marks.advance(place, sequence),
-      reply: (content, options) => replies.take(fieldsOf(content), async (number) => {
-        const fields = { ...fieldsOf(content) }; // The caller may change its object meanwhile.
+      reply: (content, options) => replies.take(fieldsOf(content), async (number, fields) => {
         const text = [name, firstId, sequence, number].join('\n');
         // Digests may complete in any order, and replies must keep theirs.
         previous = previous.then(() => this.#replyId(text));

@@ -2,17 +2,18 @@
 
 const FAILED_MAX = 100;
 
-/**
- * Sorts keys. For bytes it looks at the member itself, because `value` is the result of a Buffer's toJSON.
- * @this {any}
- * @param {string} key
- * @param {unknown} value
- */
-function asText(key, value) {
-  if (this[key] instanceof Uint8Array) return this[key].join();
+/** Sorts keys. @param {string} _ @param {unknown} value */
+function asText(_, value) {
+  if (value instanceof Uint8Array) return value.join();
   if (typeof value === 'bigint') return `${value}`;
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
   return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+/** @param {unknown} value */
+function copyOf(value) {
+  if (value instanceof Uint8Array) return new Uint8Array(value);
+  return typeof value === 'object' ? JSON.parse(JSON.stringify(value)) : value;
 }
 
 /** A call that repeats a failed one keeps its number, because that one may be stored. */
@@ -28,15 +29,17 @@ export class Steps {
   }
 
   /**
+   * `call` gets a copy of the content, because the caller may change its own before it is sent.
    * @template T
    * @param {object} content
-   * @param {(number: number) => Promise<T>} call
+   * @param {(number: number, fields: any) => Promise<T>} call
    */
   async take(content, call) {
-    const text = JSON.stringify(content, asText);
+    const fields = Object.fromEntries(Object.entries(content).map(([key, value]) => [key, copyOf(value)]));
+    const text = JSON.stringify(fields, asText);
     const number = this.#begin(text);
     try {
-      return await call(number);
+      return await call(number, fields);
     } catch (error) {
       if (!this.#replaces || number === this.#count) this.#failed = [...this.#failed, { text, number }].slice(-FAILED_MAX);
       throw error;

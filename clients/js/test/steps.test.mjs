@@ -22,6 +22,14 @@ test('a call is known by what it had when it began', async () => {
   assert.equal(await steps.take(content, succeed), 2);
 });
 
+test('a call sends what it had when it began', async () => {
+  const content = { payload: Buffer.from('a'), buttons: [{ label: 'a' }], layout: { toJSON: () => ({ blocks: [] }) }, targetSequence: 1n };
+  const sent = new Steps().take(content, async (_, fields) => fields);
+  content.payload.fill(0);
+  content.buttons[0].label = 'b';
+  assert.deepEqual(await sent, { payload: Uint8Array.of(97), buttons: [{ label: 'a' }], layout: { blocks: [] }, targetSequence: 1n });
+});
+
 test('replies that have failed one after the other keep their numbers, whatever the order of their keys', async () => {
   const steps = new Steps();
   for (const text of 'ab') await assert.rejects(steps.take({ text, inThread: true }, fail));
