@@ -28,10 +28,11 @@
 #define UPLOAD_RETRY_NS (5 * NS_PER_MS)
 #define UPLOAD_KEYS_MAX 4096
 
-/* The last upload that has begun with a key. */
+/* The attempts with one key. */
 struct keyed_upload {
     uint64_t key;
-    uint8_t id[FILE_ID_BYTES];
+    uint8_t newest_id[FILE_ID_BYTES]; /* the others give way to it */
+    uint8_t begun_id[FILE_ID_BYTES];  /* the last whose FILE_BEGIN was proposed */
 };
 
 /* One command. */

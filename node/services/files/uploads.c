@@ -362,30 +362,43 @@ struct upload_step *upload_take_chunk(struct dispatch_upload *upload)
     return LIST_ENTRY(link, struct upload_step, link);
 }
 
-/* The earlier upload with the same key is removed first, which frees its quota for this one. One
- * that has not begun yet cannot be removed, so it gives way by itself. */
-static struct upload_step *next_opening_step(struct dispatch_upload *upload)
+/* NULL if it has no key, or another key has taken the slot. */
+static struct keyed_upload *find_keyed(const struct dispatch_upload *upload)
 {
-    struct keyed_upload *last = &upload->uploads->keyed[upload->key % UPLOAD_KEYS_MAX];
-    const bool has_same_key = upload->key != 0 && last->key == upload->key;
-    if (upload->key != 0 && !upload->has_replaced) {
-        struct upload_step *step =
-            has_same_key ? upload_step_create(upload, FILE_ABORT, 0, FILE_ID_BYTES) : NULL;
-        if (step != NULL) {
-            step->is_replacing = true;
-            memcpy(step->data, last->id, FILE_ID_BYTES);
-        }
-        upload->has_replaced = true;
-        last->key = upload->key;
-        memcpy(last->id, upload->id, FILE_ID_BYTES);
-        if (step != NULL) {
-            return step;
-        }
-    } else if (has_same_key && memcmp(last->id, upload->id, FILE_ID_BYTES) != 0) {
+    struct keyed_upload *keyed = &upload->uploads->keyed[upload->key % UPLOAD_KEYS_MAX];
+    return upload->key != 0 && keyed->key == upload->key ? keyed : NULL;
+}
+
+/* The later attempt's abort may precede this one's FILE_BEGIN, so this one also removes itself. */
+static void fail_if_replaced(struct dispatch_upload *upload)
+{
+    const struct keyed_upload *keyed = upload->has_replaced ? find_keyed(upload) : NULL;
+    if (keyed != NULL && memcmp(keyed->newest_id, upload->id, FILE_ID_BYTES) != 0) {
         struct dispatch_status status;
         dispatch_status_of_refusal(COMMAND_UPLOAD_LOST, &status);
         upload_fail(upload, &status);
-        return NULL;
+    }
+}
+
+/* The earlier upload with the same key is removed first, which frees its quota for this one. */
+static struct upload_step *next_opening_step(struct dispatch_upload *upload)
+{
+    struct keyed_upload *keyed = find_keyed(upload);
+    if (upload->key != 0 && !upload->has_replaced) {
+        struct upload_step *step =
+            keyed != NULL ? upload_step_create(upload, FILE_ABORT, 0, FILE_ID_BYTES) : NULL;
+        keyed = &upload->uploads->keyed[upload->key % UPLOAD_KEYS_MAX];
+        keyed->key = upload->key;
+        memcpy(keyed->newest_id, upload->id, FILE_ID_BYTES);
+        upload->has_replaced = true;
+        if (step != NULL) {
+            step->is_replacing = true;
+            memcpy(step->data, keyed->begun_id, FILE_ID_BYTES);
+            return step;
+        }
+    }
+    if (keyed != NULL) {
+        memcpy(keyed->begun_id, upload->id, FILE_ID_BYTES);
     }
     upload->may_be_in_log = true;
     return create_or_fail(upload, upload->phase == UPLOAD_IN_LOG ? FILE_BEGIN : FILE_BEGIN_OBJECT,
@@ -394,6 +407,7 @@ static struct upload_step *next_opening_step(struct dispatch_upload *upload)
 
 static struct upload_step *next_step_of(struct dispatch_upload *upload, uint64_t now_ns)
 {
+    fail_if_replaced(upload);
     if (upload_is_over(upload)) {
         return wind_up(upload);
     }

@@ -185,6 +185,66 @@ static void test_a_file_that_nobody_was_told_of_is_removed(void **state)
     assert_aborted(testing);
 }
 
+static struct dispatch_upload *start_attempt(struct testing *testing)
+{
+    const struct dispatch_upload_head head = {.channel_id = bytes_of_text("c"),
+                                              .name = bytes_of_text("a.bin"),
+                                              .key = bytes_of_text("k")};
+    struct dispatch_upload *upload;
+    struct dispatch_status status;
+    assert_int_equal(dispatch_upload_open(testing->dispatch, &nobody, &head,
+                                          &(struct dispatch_upload_events){changed, NULL}, &upload,
+                                          &status),
+                     0);
+    dispatch_upload_end(upload);
+    return upload;
+}
+
+/* Returns how many files there are afterwards. */
+static uint64_t store_attempt(struct testing *testing, struct dispatch_upload *upload)
+{
+    struct dispatch_status status;
+    struct file_usage usage;
+    apply_request(testing, take(testing, FILE_BEGIN));
+    apply_request(testing, take(testing, FILE_FINISH));
+    assert_non_null(await_end(upload, &status));
+    dispatch_upload_close(upload);
+    assert_int_equal(chat_get_file_usage(testing->chat.chat, &usage), 0);
+    return usage.count;
+}
+
+static void test_a_file_is_replaced_after_an_attempt_that_could_not_remove_it(void **state)
+{
+    struct testing *testing = *state;
+    assert_int_equal(store_attempt(testing, start_attempt(testing)), 1);
+    struct dispatch_upload *second = start_attempt(testing);
+    struct node_request *abort = take(testing, FILE_ABORT);
+    dispatch_upload_close(second);
+    end_request(abort, NODE_OVERLOADED);
+    struct dispatch_upload *third = start_attempt(testing);
+    apply_request(testing, take(testing, FILE_ABORT));
+    assert_int_equal(store_attempt(testing, third), 1);
+}
+
+static void test_an_attempt_that_begins_after_its_replacement_removes_itself(void **state)
+{
+    struct testing *testing = *state;
+    struct dispatch_status status;
+    struct file_usage usage;
+    struct dispatch_upload *first = start_attempt(testing);
+    struct node_request *late = take(testing, FILE_BEGIN);
+    struct dispatch_upload *second = start_attempt(testing);
+    apply_request(testing, take(testing, FILE_ABORT));
+    assert_int_equal(store_attempt(testing, second), 1);
+    apply_request(testing, late);
+    apply_request(testing, take(testing, FILE_ABORT));
+    assert_null(await_end(first, &status));
+    assert_string_equal(status.reason, "UPLOAD_LOST");
+    dispatch_upload_close(first);
+    assert_int_equal(chat_get_file_usage(testing->chat.chat, &usage), 0);
+    assert_int_equal(usage.count, 1);
+}
+
 static void test_a_refused_chunk_ends_the_upload(void **state)
 {
     struct testing *testing = *state;
@@ -343,6 +403,8 @@ int main(void)
         WITH_NODE(test_an_upload_repeats_what_a_lost_leader_has_left_open),
         WITH_NODE(test_a_closed_upload_is_removed_after_its_last_chunk),
         WITH_NODE(test_a_file_that_nobody_was_told_of_is_removed),
+        WITH_NODE(test_a_file_is_replaced_after_an_attempt_that_could_not_remove_it),
+        WITH_NODE(test_an_attempt_that_begins_after_its_replacement_removes_itself),
         WITH_NODE(test_a_refused_chunk_ends_the_upload),
         WITH_NODE(test_a_body_that_is_shorter_than_announced_is_refused),
         WITH_NODE(test_an_upload_is_pressed_while_the_spool_is_short),
