@@ -4,7 +4,6 @@
 #include "base/clock.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 
@@ -135,34 +134,19 @@ static size_t read_some(struct net_connection *connection, size_t size)
     return count > 0 ? (size_t)count : 0;
 }
 
-/* A client on this host may have lost its core to this thread, and cannot send more until the
- * thread waits. An upload is usually handled too quickly to cause a wait. */
-static bool await_record(const struct net_connection *connection, uint64_t begin_ns)
-{
-    struct pollfd socket = {.fd = connection->watcher.fd, .events = POLLIN};
-    return net_wants_input(connection) &&
-           clock_monotonic_ns(clock_system()) - begin_ns >= NET_NEXT_RECORD_WAIT_NS &&
-           ppoll(&socket, 1, &(struct timespec){.tv_nsec = NET_NEXT_RECORD_WAIT_NS}, NULL) == 1;
-}
-
 /* OpenSSL writes each record by itself, so the rest of a client's burst often arrives while its
  * first record is handled. In the next iteration, it would need a log commit of its own. Only a
- * costly connection is read again, because its time is shared out. */
+ * costly connection is read twice, because its time is shared out. */
 static void read_socket(struct net_connection *connection)
 {
     const bool may_repeat =
         connection->tls != NULL && connection->loop->now_ns < connection->costly_until_ns;
-    const uint64_t begin_ns = may_repeat ? clock_monotonic_ns(clock_system()) : 0;
-    size_t total = read_some(connection, read_limit(connection));
-    size_t count = total;
-    while (may_repeat && count > 0 && count % FULL_RECORD_BYTES == 0 &&
-           net_wants_input(connection) && total < read_limit(connection)) {
-        const size_t left = read_limit(connection) - total;
-        count = read_some(connection, left);
-        if (count == 0 && await_record(connection, begin_ns)) {
-            count = read_some(connection, left);
+    const size_t count = read_some(connection, read_limit(connection));
+    if (may_repeat && count > 0 && count % FULL_RECORD_BYTES == 0 && net_wants_input(connection)) {
+        const size_t limit = read_limit(connection);
+        if (count < limit) {
+            (void)read_some(connection, limit - count);
         }
-        total += count;
     }
 }
 

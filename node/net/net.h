@@ -27,7 +27,6 @@
 
 #define NET_LOOPS_MAX 64
 #define NET_READ_BYTES_MAX 65536
-#define NET_NEXT_RECORD_WAIT_NS 100000 /* for the rest of a burst over TLS */
 #define NET_NEVER UINT64_MAX
 
 struct net_connection;

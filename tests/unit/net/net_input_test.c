@@ -2,7 +2,6 @@
 #include "net_testing.h"
 
 #include <poll.h>
-#include <signal.h>
 
 static void allow(struct peer *peer, size_t credit)
 {
@@ -238,62 +237,12 @@ static void test_the_rest_of_a_tls_burst_is_read_in_its_iteration_up_to_the_limi
     assert_int_equal(taken_in_iteration, LIMIT_BYTES);
 }
 
-static int waits_for_records;
-static uint64_t handling_ns;
-
-/* Stands for a client that can write its second record only while the loop waits for it. */
-__attribute__((visibility("default"))) int
-ppoll(struct pollfd *fds, nfds_t count, const struct timespec *timeout, const sigset_t *signals)
-{
-    struct peer *peer = &bench.peers[0];
-    struct timespec left = timeout != NULL ? *timeout : (struct timespec){0};
-    if (timeout != NULL && left.tv_sec == 0 && left.tv_nsec == NET_NEXT_RECORD_WAIT_NS) {
-        struct bytes second = pattern(peer->taken.size, 100);
-        waits_for_records++;
-        CHECK(send_some(peer, &second));
-        left.tv_sec = PATIENCE_NS / NS_PER_S;
-    }
-    return (int)syscall(SYS_ppoll, fds, count, timeout != NULL ? &left : NULL, signals, _NSIG / 8);
-}
-
-static size_t take_for_a_while(void *state, struct bytes bytes)
-{
-    bench.frozen_ns += handling_ns;
-    return record_data(state, bytes);
-}
-
-static void test_only_a_slow_full_record_waits_for_the_next(void **state)
-{
-    const struct {
-        size_t size;
-        uint64_t handling_ns;
-        int waits;
-    } steps[] = {{100, 10 * NS_PER_MS, 0}, /* makes it costly */
-                 {RECORD_BYTES - 1, NS_PER_MS, 0},
-                 {RECORD_BYTES, NET_NEXT_RECORD_WAIT_NS - 1, 0},
-                 {RECORD_BYTES, NET_NEXT_RECORD_WAIT_NS, 1}};
-    bench.protocol.data = take_for_a_while;
-    bench.protocol.read_bytes = NET_READ_BYTES_MAX;
-    start_port();
-    struct peer *peer = connect_peer();
-    size_t total = 0;
-    for (size_t i = 0; i < sizeof(steps) / sizeof(*steps); i++) {
-        ON_LOOP(peer, handling_ns = steps[i].handling_ns;
-                send_bytes(peer, pattern(total, steps[i].size)));
-        total += steps[i].size + 100 * (size_t)steps[i].waits;
-        AWAIT(bytes_equal(buf_bytes(&peer->taken), pattern(0, total)));
-        assert_int_equal(waits_for_records, steps[i].waits);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(
             test_the_rest_of_a_tls_burst_is_read_in_its_iteration_up_to_the_limit, set_up_tls,
             tear_down),
-        cmocka_unit_test_setup_teardown(test_only_a_slow_full_record_waits_for_the_next, set_up_tls,
-                                        tear_down),
         PLAIN_AND_TLS(test_input_is_whole_and_in_order_whatever_its_pieces),
         PLAIN_AND_TLS(test_input_that_is_left_waits_for_resume),
         PLAIN_AND_TLS(test_a_paused_connection_holds_one_read_and_loses_nothing),
