@@ -1,5 +1,6 @@
 """The blocking client."""
 
+import asyncio
 import concurrent.futures
 import io
 import os
@@ -155,6 +156,34 @@ def test_a_rejected_mark_is_written_again(client, node):
         node.marks_rejected.get(timeout=PATIENCE_S)
         node.may_mark.set()
     assert node.mark == 1
+
+
+def test_marks_are_merged_while_they_cannot_be_written(client, node):
+    node.payloads += [b"x"] * 100
+    with client.consume("c", name="bot") as consumer:
+        node.may_mark.clear()
+        next(consumer).ack()
+        assert node.marks_rejected.get(timeout=PATIENCE_S).sequence == 1
+        for _ in range(99):
+            next(consumer).ack()
+        attempts = 1
+        while node.marks_rejected.get(timeout=PATIENCE_S).sequence < 100:
+            attempts += 1
+        node.may_mark.set()
+    assert attempts < 10
+    assert node.mark == 100
+
+
+def test_asyncio_can_await_a_future(client, node):
+    async def outcomes():
+        stored = await asyncio.wrap_future(client.submit("c", "stored"))
+        node.may_store.clear()
+        late, cancelled = client.submit("c", "late", timeout=0.05), client.submit("c", "cancelled")
+        waits = [asyncio.wrap_future(late), asyncio.wrap_future(cancelled)]
+        cancelled.cancel()
+        return [stored, *map(type, await asyncio.gather(*waits, return_exceptions=True))]
+
+    assert asyncio.run(outcomes()) == [1, raftogram.DeadlineExceededError, asyncio.CancelledError]
 
 
 def test_closing_reports_a_mark_that_is_still_rejected(client, node):
