@@ -1,5 +1,6 @@
 // Describes errors in words for people. Status codes and reasons are for programs, and are never shown.
 import { isolate, language, sentences, t } from '../languages/translate.js';
+import { timeText } from './times.js';
 
 const UNKNOWN_OUTCOME = t('The server did not respond, so it may or may not have worked.');
 const NOT_ALLOWED = t('You do not have permission.');
@@ -103,6 +104,15 @@ export const asSentence = (message) =>
 /** @type {(summary: string, message: string) => string} A node's messages are in English. */
 export const withNodeMessage = (summary, message) => sentences(language !== 'en' && summary, asSentence(message));
 
+/** @param {string} message the only place where a node tells which allowance is used up, and for how long */
+function explainAllowance(message) {
+  const waitS = Number(/ in (\d+) s$/.exec(message)?.[1]);
+  const minute = Math.ceil((Date.now() / 1000 + waitS) / 60);
+  return sentences(
+    message.includes('channels_per_day') ? t('You have reached your daily limit for starting conversations and adding people.') : t('You have reached your daily limit for messages and changes.'),
+    waitS > 0 && t('You can continue after {time}.', { time: timeText(`${minute * 60000}`) }));
+}
+
 /**
  * Returns whole sentences. They may follow one that says what has failed.
  * @param {{reason?: string, code?: number, message?: string, data?: Record<string, unknown>}} error
@@ -110,6 +120,7 @@ export const withNodeMessage = (summary, message) => sentences(language !== 'en'
 export function explain({ reason = '', code, message = '', data }) {
   if (isOfClocks({ data })) return t('The servers’ clocks differ. Try again later, or tell an admin.');
   if (Object.hasOwn(BY_REASON, reason)) return BY_REASON[reason];
+  if (reason === 'RATE_LIMITED' && message.includes('_per_day')) return explainAllowance(message);
   if (message.includes('send_unix_ms')) return t('Its time has passed.');
   const summary = BY_CODE[code ?? 0] ?? t('Something went wrong.');
   if (!message || !DETAILED_CODES.includes(code) || CODE_IN_TEXT.test(message)) return summary;
