@@ -120,6 +120,23 @@ test('opened and unread conversations can be read offline, and the rest loads by
   assert.equal(await markIn('old'), 0);
 });
 
+test('the mark of the copy does not cover the text at the start of a channel', async () => {
+  await reload({ isOffline: 'yes' });
+  await go('general');
+  await page.setViewportSize({ width: 390, height: 320 }); // the messages fill it
+  await Promise.all([see('#timeline-stale'), see('#timeline-edge', 'begins')]);
+  const gap = await page.evaluate(() => {
+    document.getElementById('timeline').scrollTop = 0;
+    const text = document.createRange();
+    text.selectNodeContents(document.getElementById('timeline-edge'));
+    return text.getBoundingClientRect().top - document.getElementById('timeline-stale').getBoundingClientRect().bottom;
+  });
+  await page.setViewportSize({ width: 390, height: 664 });
+  await connect();
+  await current();
+  assert.ok(gap >= 0, `${gap} px`);
+});
+
 test('what arrives behind the copy opens at its first message, and stays unread below the screen', async () => {
   await go('unread');
   await kept('tail', 'unread', 'line 2.');
