@@ -13,10 +13,11 @@ import { loadSession, saveSession, tabNotes, watchSession } from './session.js';
 import { session as known, tab } from '../store/state.js';
 import { sentences, t } from '../languages/translate.js';
 import { asSentence } from '../lib/errors.js';
+import { STORAGE_NAME } from '../lib/storage_name.js';
 
 const withIdentityDialog = onDemand(() => import('./identity_dialog.js'));
 
-const KEY = 'raftogram.token';
+const KEY = `${STORAGE_NAME}.token`;
 const FETCH_MS = 10000;
 const REFUSALS_MAX = 2; // of fetched tokens in a row, before the user is told
 const CLOCK_SKEW_MS = 60000;

@@ -3,11 +3,12 @@
 // wait. What a tab changes it tells the others once it is on the disk.
 // Unsent files are rows of the same store, so that earlier versions can still open the database, and erase them at
 // logout. Their bytes are ArrayBuffers: Safari refuses or loses Blobs.
+import { STORAGE_NAME } from '../lib/storage_name.js';
 
-const DATABASE = 'raftogram';
+const DATABASE = STORAGE_NAME;
 const ROWS = 'outbox';
-const NEWS = 'raftogram.outbox'; // the BroadcastChannel
-const OLD_PREFIX = 'raftogram.outbox.'; // keys in localStorage, where earlier versions kept them
+const NEWS = `${STORAGE_NAME}.outbox`; // the BroadcastChannel
+const OLD_PREFIX = `${STORAGE_NAME}.outbox.`; // keys in localStorage, where earlier versions kept them
 const TEXTS = ['clientMessageId', 'channelId', 'authorId', 'text', 'clusterId', 'state', 'note'];
 const NUMBERS = ['order', 'createdMs', 'targetSequence'];
 const OPTIONAL = ['subject', 'kind', 'files', 'reason', 'inThread', 'alsoInChannel', 'sendUnixMs', 'uploads', 'followsFiles', 'undoes']; // not in rows of earlier versions

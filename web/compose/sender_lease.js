@@ -3,8 +3,9 @@
 // renewed for LEASE_MS. This only saves work: two tabs that send one message at once use the same
 // client message id, so it is stored once. (Web Locks would do, but over plain http they exist on
 // localhost only.) An unsent file has a lease too, under its id.
+import { STORAGE_NAME } from '../lib/storage_name.js';
 
-const PREFIX = 'raftogram.sender.';
+const PREFIX = `${STORAGE_NAME}.sender.`;
 const RENEW_MS = 1500;
 const LEASE_MS = 6000;
 

@@ -8,6 +8,7 @@ import { watch } from '../store/effects.js';
 import { place, slices, tab } from '../store/state.js';
 import { DraftsPanel } from './drafts_panel.js';
 import { t } from '../languages/translate.js';
+import { STORAGE_NAME } from '../lib/storage_name.js';
 
 /** @typedef {import('../compose/drafts.js').Entry & {channelId: string}} Text */
 /** @typedef {Text & {uploads: import('../files/upload.js').Upload[]}} Draft */
@@ -19,7 +20,7 @@ export class DraftList {
   #count = make('span', { class: 'drafts-count', id: 'drafts-count' });
   button = make('button', { type: 'button', class: 'place-row', id: 'drafts-button', hidden: '' }, icon('edit'), t('Drafts'), this.#count);
   #hint = make('a', { class: 'draft-hint', id: 'draft-hint', hidden: '' }, icon('edit'), t('Continue your draft in a thread'));
-  #tabs = new BroadcastChannel('raftogram.drafts');
+  #tabs = new BroadcastChannel(`${STORAGE_NAME}.drafts`);
   /** @type {DraftsPanel | undefined} */
   #panel;
   #timer = 0;

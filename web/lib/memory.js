@@ -9,8 +9,9 @@ import { wellFormed } from './text.js';
 import { session, slices } from '../store/state.js';
 import { actions } from '../store/actions.js';
 import { markEntry, overrides } from '../store/overrides.js';
+import { STORAGE_NAME } from './storage_name.js';
 
-const PREFIX = 'raftogram.';
+const PREFIX = `${STORAGE_NAME}.`;
 const POSITIONS_MAX = 2000; // channels that were read last; the others have a baseline
 const BASELINES_UNITS_MAX = 1000000; // UTF-16 units of JSON: over 20,000 ids as long as a UUID
 const OWN_MAX = 100; // messages of a channel
@@ -252,7 +253,7 @@ export const memory = {
   // Stored bare, for theme.js.
   set theme(theme) {
     try {
-      localStorage.setItem(`${PREFIX}theme`, theme);
+      localStorage.setItem('raftogram.theme', theme);
     } catch {
       // it will not be remembered
     }

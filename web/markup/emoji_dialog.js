@@ -4,6 +4,7 @@ import { icon, make, setText } from '../lib/dom.js';
 import { catalog } from './emoji.js';
 import { customEmoji, withCustomEmoji } from './emoji_element.js';
 import { isRightToLeft, t } from '../languages/translate.js';
+import { STORAGE_NAME } from '../lib/storage_name.js';
 
 /** @typedef {import('./emoji.js').Emoji} Emoji */
 
@@ -28,7 +29,7 @@ const GROUP_NAMES = {
   Symbols: t('Symbols|emoji'),
   Flags: t('Flags|emoji'),
 };
-const STORED = 'raftogram.emoji';
+const STORED = `${STORAGE_NAME}.emoji`;
 
 /** @returns {{recent: string[], tone: number}} */
 function readChoices() {

@@ -1,35 +1,40 @@
-// A reverse proxy that serves a node under a path prefix.
+// A reverse proxy that serves nodes under path prefixes.
 import { once } from 'node:events';
 import { createServer, request } from 'node:http';
 import { connect } from 'node:net';
 
 const PREFIX = '/chat';
 
-// Strips the prefix. Paths outside it are collected in `strays`, and get no response.
-export async function startProxy(t, node) {
-  const [host, port] = node.http.split(':');
+// Serves `node` at `url`, and `others` by their prefixes, which it strips. Paths outside them are collected in `strays`,
+// and get no response.
+export async function startProxy(t, node, others = {}) {
+  const routes = Object.entries({ [PREFIX]: node, ...others });
   const strays = [];
   const inner = ({ url, socket }) => {
-    if (url.startsWith(`${PREFIX}/`)) return url.slice(PREFIX.length);
+    for (const [prefix, { http }] of routes) {
+      const [host, port] = http.split(':');
+      if (url.startsWith(`${prefix}/`)) return { host, port, path: url.slice(prefix.length) };
+    }
     strays.push(url);
     socket.destroy();
     return null;
   };
   const server = createServer((incoming, response) => {
-    const path = inner(incoming);
-    if (path === null) return;
-    const upstream = request({ host, port, path, method: incoming.method, headers: incoming.headers }, (reply) =>
+    const target = inner(incoming);
+    if (!target) return;
+    const upstream = request({ ...target, method: incoming.method, headers: incoming.headers }, (reply) =>
       reply.pipe(response.writeHead(reply.statusCode, reply.headers)));
     incoming.pipe(upstream.on('error', () => response.destroy()));
   });
   server.on('upgrade', (incoming, socket) => {
-    const path = inner(incoming);
-    if (path === null) return;
-    const upstream = connect(port, host);
+    const target = inner(incoming);
+    if (!target) return;
+    const upstream = connect(target.port, target.host);
     const fields = Object.entries(incoming.headers).map(([name, value]) => `${name}: ${value}\r\n`);
-    upstream.write(`GET ${path} HTTP/1.1\r\n${fields.join('')}\r\n`);
+    upstream.write(`GET ${target.path} HTTP/1.1\r\n${fields.join('')}\r\n`);
     for (const [from, to] of [[socket, upstream], [upstream, socket]]) from.on('error', () => to.destroy()).pipe(to);
   });
+  const [host] = node.http.split(':');
   await once(server.listen(0, host), 'listening');
   t.after(() => {
     server.close();
