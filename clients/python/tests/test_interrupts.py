@@ -183,67 +183,41 @@ with client.consume('c', name='bot') as consumer:
     assert node.mark == mark
 
 
-def test_a_bot_that_goes_on_after_ctrl_c_answers_each_message_once(node):
-    """Wherever the signal arrives: in its own code, at the return of `next`, or before the first line of `reply`."""
+def test_a_bot_that_opens_its_consumer_again_answers_each_message_once(node):
+    """Interrupts its own code and the first level of each call, which includes what the library cannot see."""
     body = """
-import signal
-signal.signal(signal.SIGINT, signal.default_int_handler)
-def on_signal():
-    signal.raise_signal(signal.SIGINT)
+import contextlib
 def work():
     while not (message := next(consumer)).text.startswith('question'):
-        message.ack()
+        pass
     message.reply(message.text.replace('question', 'answer'))
     message.ack()
     return message.text
-with client.consume('c', name='bot') as consumer:
-    for point in points:
-        client.send('c', f'question {point}')
-        interrupt_at(point, work)
-        client.send('c', f'question after {point}')
-        while work() != f'question after {point}':
-            pass
+def in_work(frame, event, _):
+    global left
+    if work.__code__ in (frame.f_code, frame.f_back and frame.f_back.f_code) and (left := left - 1) == 0:
+        raise KeyboardInterrupt
+consumer = client.consume('c', name='bot')
+for point in itertools.count(1):
+    client.send('c', f'question {point}')
+    left = point
+    with contextlib.suppress(KeyboardInterrupt):
+        sys.setprofile(in_work)
+        work()
+    sys.setprofile(None)
+    consumer.close()
+    client.send('c', f'question after {point}')
+    consumer = client.consume('c', name='bot')
+    while work() != f'question after {point}':
+        pass
+    if left > 0:
+        break
 print(point)
 """
     points = run(node, body)
     assert points > 30
     answers = [each for each in node.payloads if each.startswith(b"answer")]
     assert answers == [text % n for n in range(1, points + 1) for text in (b"answer %d", b"answer after %d")]
-
-
-@pytest.mark.parametrize(
-    ("before", "after", "sequence"),
-    [("", "", 1), ("message.ack()", "", 2), ("", "message.ack()", 2), ("", "message.reply('x')", 2)],
-)
-def test_ctrl_c_repeats_only_an_unfinished_message(node, before, after, sequence):
-    node.payloads += [b"first", b"second"]
-    body = f"""
-import contextlib, signal
-signal.signal(signal.SIGINT, signal.default_int_handler)
-consumer = client.consume('c', name='bot')
-message = next(consumer)
-{before}
-with contextlib.suppress(KeyboardInterrupt):
-    signal.raise_signal(signal.SIGINT)
-{after}
-print(next(consumer).sequence)
-"""
-    assert run(node, body) == sequence
-
-
-@pytest.mark.parametrize("handler", ["signal.default_int_handler", "print"])
-def test_the_last_consumer_leaves_the_handler_of_sigint_as_it_was(node, handler):
-    node.payloads.append(b"first")
-    body = f"""
-import signal
-signal.signal(signal.SIGINT, {handler})
-with client.consume('c', name='bot') as consumer:
-    next(consumer)
-    next(client.consume('c', name='dropped'))
-    print(int(signal.getsignal(signal.SIGINT) is {handler}))
-assert signal.getsignal(signal.SIGINT) is {handler}
-"""
-    assert run(node, body) == (handler == "print")
 
 
 WAITS = ["list(concurrent.futures.as_completed(futures))", "concurrent.futures.wait(futures)"]

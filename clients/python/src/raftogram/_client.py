@@ -9,7 +9,7 @@ from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar, cast
 
 import grpc
 
-from raftogram import _ctrl_c, _process
+from raftogram import _process
 from raftogram._answer import Answer
 from raftogram._app import AppServer, BaseApp, BaseInvocation, Response
 from raftogram._async_client import AsyncClient
@@ -104,8 +104,7 @@ class Subscription(_Feed[Message]):
 class Delivery(BaseDelivery):
     """A message from a `Consumer`."""
 
-    _is_reply_interrupted = False
-    _ctrl_c_count: int | None = None  # None once it is finished, or if Ctrl-C cannot reach its thread
+    _is_interrupted = False
 
     def reply(
         self,
@@ -125,25 +124,19 @@ class Delivery(BaseDelivery):
             loop, future, step = _background().loop, _SendFuture(), Step()
             self._queue_reply(loop, future, step, payload, files, in_thread, buttons, layout, is_streaming, timeout)
             sequence = future.result()
-            self._forget_interrupts(None if self._ctrl_c_count is None else _ctrl_c.count)
         except BaseException as raised:
-            self._is_reply_interrupted = not isinstance(raised, Exception)
+            self._is_interrupted = not isinstance(raised, Exception)
             if future is not None and step is not None:
                 future.cancel()
                 self._note_failure(step, raised)
             raise
+        self._is_interrupted = False
         return sequence
 
     def ack(self) -> None:
-        """Finishes with this message. Asking for the next one does so too, unless the work on it was interrupted."""
-        self._forget_interrupts(None)
+        """Finishes with this message. Asking for the next one does so too, unless its last `reply` was interrupted."""
+        self._is_interrupted = False
         super().ack()
-
-    def _is_interrupted(self) -> bool:
-        return self._is_reply_interrupted or self._ctrl_c_count not in (None, _ctrl_c.count)
-
-    def _forget_interrupts(self, ctrl_c_count: int | None) -> None:
-        self._is_reply_interrupted, self._ctrl_c_count = False, ctrl_c_count
 
 
 class Consumer:
@@ -156,18 +149,15 @@ class Consumer:
         self._on_gap = on_gap
         self._current: Delivery | None = None
 
-    def __del__(self) -> None:
-        _ctrl_c.unwatch(self)
-
     def __iter__(self) -> Self:
         return self
 
     def __next__(self) -> Delivery:
-        if self._current is not None and self._current._is_interrupted():
+        if self._current is not None and self._current._is_interrupted:
             if self._intake._is_finished:
                 raise StopIteration
             self._current._replies = Steps()  # The program starts over, and its replies get the same ids.
-            self._current._forget_interrupts(_ctrl_c.watch(self))
+            self._current._is_interrupted = False
             return self._current
         self._current = None
         while True:
@@ -176,7 +166,6 @@ class Consumer:
             try:
                 if isinstance(item, Message):
                     delivery = Delivery(item, self._intake, self._sender)
-                    delivery._ctrl_c_count = _ctrl_c.watch(self)
                     self._intake.hold(item)
                     self._current = delivery
                     return delivery
@@ -197,12 +186,10 @@ class Consumer:
         return self
 
     def __exit__(self, kind: object, raised: BaseException | None, traceback: object) -> None:
-        _ctrl_c.unwatch(self)
         _run(self._intake.close_after, raised)
 
     def close(self, timeout: float | None = None) -> None:
         """Ends the iteration and writes the read marks. The current message stays unfinished."""
-        _ctrl_c.unwatch(self)
         _run(self._intake.close, timeout)
 
 
