@@ -13,7 +13,17 @@ function asText(_, value) {
 /** @param {unknown} value */
 function copyOf(value) {
   if (value instanceof Uint8Array) return new Uint8Array(value);
-  return typeof value === 'object' ? JSON.parse(JSON.stringify(value)) : value;
+  return typeof value === 'object' ? JSON.parse(JSON.stringify({ value })).value : value;
+}
+
+/** @param {object} content */
+function snapshotOf(content) {
+  try {
+    const fields = Object.fromEntries(Object.entries(content).map(([key, value]) => [key, copyOf(value)]));
+    return { fields, text: JSON.stringify(fields, asText) };
+  } catch {
+    return { fields: content, text: '' }; // It is not JSON, which the call reports like any other.
+  }
 }
 
 /** A call that repeats a failed one keeps its number, because that one may be stored. */
@@ -35,8 +45,7 @@ export class Steps {
    * @param {(number: number, fields: any) => Promise<T>} call
    */
   async take(content, call) {
-    const fields = Object.fromEntries(Object.entries(content).map(([key, value]) => [key, copyOf(value)]));
-    const text = JSON.stringify(fields, asText);
+    const { fields, text } = snapshotOf(content);
     const number = this.#begin(text);
     try {
       return await call(number, fields);

@@ -30,6 +30,13 @@ test('a call sends what it had when it began', async () => {
   assert.deepEqual(await sent, { payload: Uint8Array.of(97), buttons: [{ label: 'a' }], layout: { blocks: [] }, targetSequence: 1n });
 });
 
+test('content that JSON leaves out or cannot hold still reaches the call', async () => {
+  const [steps, cycle] = [new Steps(), {}];
+  cycle.layout = cycle;
+  assert.deepEqual(await steps.take({ layout: { toJSON() {} } }, async (_, fields) => fields), { layout: undefined });
+  assert.equal(await steps.take(cycle, async (_, fields) => fields), cycle);
+});
+
 test('replies that have failed one after the other keep their numbers, whatever the order of their keys', async () => {
   const steps = new Steps();
   for (const text of 'ab') await assert.rejects(steps.take({ text, inThread: true }, fail));
