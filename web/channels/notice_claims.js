@@ -1,8 +1,9 @@
 // Lets the tabs of one browser agree on who notifies. A tab claims a channel's messages up to a sequence when it
 // has notified of them, or when the user has them in view. A claim is a Web Lock, so it needs no timer, which a
 // hidden tab would run late, and it ends with its tab.
+import { STORAGE_NAME } from '../lib/storage_name.js';
 
-const PREFIX = 'raftogram.noticed ';
+const PREFIX = `${STORAGE_NAME}.noticed `;
 const CLAIMS_MAX = 200; // of one tab; the oldest end
 
 /** @typedef {'all' | 'ordinary'} Scope `ordinary` leaves out mentions and direct messages */

@@ -17,7 +17,8 @@ async function startTeam(t) {
   const ann = await team.register(SETUP_CODE, 'ann');
   await ann.call('CreateChannel', { channelId: 'general' }, { retry: true });
   await ann.send({ channelId: 'general', text: 'hello' });
-  return team.cluster;
+  const bob = await team.register((await ann.call('CreateInvite', { roles: ['member'] }, { retry: true })).code, 'bob');
+  return { cluster: team.cluster, bob };
 }
 
 async function logIn(page) {
@@ -34,15 +35,39 @@ async function logOut(page) {
   await page.locator('#login-username').waitFor();
 }
 
-test('unsent text stays with its own path prefix', { timeout: 240000 }, async (t) => {
+test('each path prefix has its own unsent text and notifications', { timeout: 240000 }, async (t) => {
   const browser = await launch();
   t.after(() => browser.close());
-  const clusters = await Promise.all([startTeam(t), startTeam(t)]);
+  const teams = await Promise.all([startTeam(t), startTeam(t)]);
+  const clusters = teams.map(({ cluster }) => cluster);
   const proxy = await startProxy(t, clusters[0].nodes[0], { '/other': clusters[1].nodes[0] });
   const urls = [proxy.url, new URL('../other/', proxy.url).href];
 
+  await t.test('reading a channel does not silence the one with the same id in the other cluster', async () => {
+    const context = await browser.newContext({ viewport: PHONE, ...WITHOUT_WORKER });
+    await context.addInitScript(() => {
+      for (const name of ['raftogram', 'raftogram/other/']) localStorage.setItem(`${name}.notices`, 'true');
+      window.told = [];
+      window.Notification = class { static permission = 'granted'; constructor(_, { body }) { window.told.push(body); } };
+    });
+    const open = async (url) => logIn(await visit(browser, `${url}#general`, { context }));
+    const [read, away] = [await open(urls[0]), await open(urls[1])];
+    const sendUntilSeen = ({ bob }, least) => until('a message that a tab has claimed', async () => {
+      await bob.send({ channelId: 'general', text: 'seen' });
+      const { held } = await read.evaluate(() => navigator.locks.query());
+      return held.map(({ name }) => Number(/"all"\] (\d+)$/.exec(name)?.[1])).find((sequence) => sequence >= least);
+    });
+    await sendUntilSeen(teams[1], 1);
+    await away.evaluate(() => { document.hasFocus = () => false; });
+    const { sequence } = await teams[1].bob.send({ channelId: 'general', text: 'the last before the mention' });
+    await sendUntilSeen(teams[0], Number(sequence) + 1);
+    await teams[1].bob.send({ channelId: 'general', text: '@ann over here' });
+    await away.waitForFunction(() => window.told.some((body) => body.includes('over here')));
+    await context.close();
+  });
+
   for (const [index, which] of ['first', 'second'].entries()) {
-    await t.test(`that of the prefix opened ${which} is not shown by the other one, and outlasts its logout`, async () => {
+    await t.test(`the text of the prefix opened ${which} is not shown by the other one, and outlasts its logout`, async () => {
       const context = await browser.newContext({ viewport: PHONE, ...WITHOUT_WORKER });
       const open = (url) => visit(browser, `${url}#general`, { context });
       const pages = [await logIn(await open(urls[0])), await logIn(await open(urls[1]))];
