@@ -231,6 +231,21 @@ static int kernel_bytes(const struct peer *peer)
     return queued;
 }
 
+static void test_the_kernel_holds_little_for_a_client_that_does_not_read(void **state)
+{
+    bench.client_buffer_bytes = 2048;
+    start_port();
+    struct peer *peer = connect_peer();
+    const int large_bytes = LARGE_BYTES;
+    assert_int_equal(
+        setsockopt(net_descriptor(peer->net), SOL_SOCKET, SO_SNDBUF, &large_bytes, sizeof(int)), 0);
+    ON_LOOP(peer, net_lend(peer->net, pattern(0, 4 * LARGE_BYTES)));
+    settle();
+    int held = 0;
+    ON_LOOP(peer, held = kernel_bytes(peer));
+    assert_in_range(held, NET_KERNEL_UNSENT_BYTES_MAX / 2, NET_KERNEL_UNSENT_BYTES_MAX + 65536);
+}
+
 /* Returns a client that has been blocked for 2 of 3 s, and then drains `bytes` or a little more. */
 static struct peer *drain_kernels_buffer(int bytes)
 {
@@ -297,6 +312,7 @@ int main(void)
         PLAIN(test_a_stalled_client_is_closed_only_while_memory_is_short),
         PLAIN(test_a_refused_charge_counts_as_short_memory_and_spares_small_queues),
         PLAIN(test_stall_ms_counts_from_the_last_progress),
+        PLAIN(test_the_kernel_holds_little_for_a_client_that_does_not_read),
         PLAIN(test_a_reader_that_only_drains_the_kernels_buffer_is_not_stalled),
         PLAIN(test_a_trickle_does_not_excuse_a_late_pong),
         PLAIN(test_a_trickle_does_not_keep_a_connection),
