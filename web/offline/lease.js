@@ -2,7 +2,6 @@
 // values, so a logout removes it at once and for all tabs, also a logout of release 0.2.0.
 import { newClientMessageId } from '../raftogram.js';
 import { DAY_MS } from '../lib/times.js';
-import { STORAGE_NAME } from '../lib/storage_name.js';
 
 /**
  * @typedef {object} Lease
@@ -23,7 +22,7 @@ const SHARED_KEY = 'raftogram.sharedComputer';
 export const NAME = `copy${new URL('../', import.meta.url).pathname}`;
 
 /** @param {string} userId */
-const keyOf = (userId) => `${STORAGE_NAME}.@${encodeURIComponent(userId)}/${NAME}`;
+const keyOf = (userId) => `raftogram.@${encodeURIComponent(userId)}/${NAME}`;
 
 /**
  * @template Result
@@ -77,6 +76,6 @@ export function touchLease(userId, clusterId, isConnected) {
 /** Of every account. */
 export function removeLeases() {
   for (const key of unlessDenied(() => Object.keys(localStorage)) ?? []) {
-    if (key.replace(/^raftogram.*?\.@[^/]*\//, '') === NAME) localStorage.removeItem(key);
+    if (key.replace(/^raftogram\.@[^/]*\//, '') === NAME) localStorage.removeItem(key);
   }
 }
