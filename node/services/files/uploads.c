@@ -211,7 +211,7 @@ static void name_uploader(const struct kept_caller *kept, uint8_t out[ACCOUNT_KE
                         out);
 }
 
-/* A collision with another's key removes nothing: apply checks the owner. */
+/* A collision with another's key removes no stored file: apply checks the owner. */
 void upload_set_key(struct dispatch_upload *upload, struct bytes key)
 {
     uint8_t uploader[ACCOUNT_KEY_BYTES];
