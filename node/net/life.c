@@ -114,6 +114,7 @@ void net_settle(struct net_loop *loop)
 static void destroy(struct net_connection *connection)
 {
     struct net_port *port = connection->loop->port;
+    net_restore_kernel_limit(connection);
     net_drop_output(connection);
     net_drop_input(connection);
     net_attribute_input(connection, 0);

@@ -70,8 +70,7 @@ static uint32_t welcome(const struct net_listener *listener, int fd,
     net_port_hold(port);
     const int on = 1;
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-    const int unsent_max = NET_KERNEL_UNSENT_BYTES_MAX;
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_max, sizeof(unsent_max));
+    net_limit_kernel_queue(fd);
     connection->loop = &port->loops[port->next_loop++ % port->options.loop_count];
     if (accept_is_short(fd, ACCEPT_KEPT_BY_CLIENTS)) {
         connection->loop = port->loops; /* where it can be traded in its turn */
@@ -87,6 +86,7 @@ static uint32_t welcome(const struct net_listener *listener, int fd,
     list_init(&connection->dirty_link);
     list_init(&connection->unread_link);
     list_init(&connection->blocked_link);
+    list_init(&connection->lifted_link);
     list_init(&connection->eviction_link);
     atomic_fetch_add(&port->connection_count, 1);
     if (!net_eviction_enter(connection)) {

@@ -118,6 +118,7 @@ static void on_tick(struct net_timer *timer)
     net_timer_set(timer, loop->now_ns + TICK_NS);
     net_eviction_tick(loop);
     net_close_stalled(loop);
+    net_restore_drained(loop);
     if (loop == loop->port->loops) {
         net_trim_memory(loop->port, true);
     }
@@ -159,8 +160,9 @@ static void invoke_nothing(struct ev_loop *ev)
 
 int net_loop_init(struct net_loop *loop, struct net_port *port)
 {
-    struct list *lists[] = {&loop->arrivals, &loop->evicted, &loop->tasks,   &loop->connections,
-                            &loop->dirty,    &loop->unread,  &loop->blocked, &loop->doomed};
+    struct list *lists[] = {&loop->arrivals,    &loop->evicted, &loop->tasks,
+                            &loop->connections, &loop->dirty,   &loop->unread,
+                            &loop->blocked,     &loop->lifted,  &loop->doomed};
     for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
         list_init(lists[i]);
     }

@@ -27,8 +27,8 @@
 
 #define NET_LOOPS_MAX 64
 #define NET_READ_BYTES_MAX 65536
-/* Of a socket, plus one packet of up to 64 KiB. No budget counts what waits in the kernel. */
-#define NET_KERNEL_UNSENT_BYTES_MAX 131072
+#define NET_KERNEL_UNSENT_BYTES_MAX 131072 /* of a socket, plus one packet of up to 64 KiB */
+#define NET_LIFTED_MAX 16                  /* sockets of a loop that are exempt from it */
 #define NET_NEVER UINT64_MAX
 
 struct net_connection;

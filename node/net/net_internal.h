@@ -40,6 +40,7 @@ struct net_connection {
     struct list dirty_link;     /* in its `dirty` or `doomed` */
     struct list unread_link;    /* in its `unread` or `costly` */
     struct list blocked_link;
+    struct list lifted_link;
     struct net_peer peer;
     bool is_paused; /* `input` waits for net_resume() */
     bool is_input_over;
@@ -104,6 +105,8 @@ struct net_loop {
     struct list dirty;   /* have output, or wait for `writable` */
     struct list unread;  /* have input for which the socket does not become readable */
     struct list blocked; /* their sockets are full */
+    struct list lifted;  /* exempt from NET_KERNEL_UNSENT_BYTES_MAX */
+    size_t lifted_count;
     struct list doomed;
     struct fair_queue costly;             /* have input, and wait for their turn */
     struct fair_queue turns;              /* of net_post_in_turn() */
@@ -182,6 +185,14 @@ void net_drop_output(struct net_connection *connection);
 /* Drops the output and shuts down the sending side. */
 void net_mute(struct net_connection *connection);
 void net_close_stalled(struct net_loop *loop);
+
+/* ---- kernel_queue.c ---- */
+
+void net_limit_kernel_queue(int fd);
+/* For a full socket. Returns whether it may take more now. */
+bool net_lift_kernel_limit(struct net_connection *connection);
+void net_restore_kernel_limit(struct net_connection *connection);
+void net_restore_drained(struct net_loop *loop);
 
 /* ---- input.c ---- */
 

@@ -191,6 +191,8 @@ bool net_flush(struct net_connection *connection)
                             : sendmsg(fd, &message, MSG_NOSIGNAL);
         if (count >= 0) {
             note_sent(connection, (size_t)count);
+        } else if (errno == EAGAIN && net_lift_kernel_limit(connection)) {
+            continue;
         } else if (errno == EAGAIN) {
             connection->progress_ns = connection->loop->now_ns;
             list_push_back(&connection->loop->blocked, &connection->blocked_link);
@@ -261,13 +263,6 @@ static void linger(struct net_connection *connection)
     net_set_idle(connection, true);
     net_set_deadline(connection, connection->loop->now_ns + NET_LINGER_NS);
     net_resume(connection);
-}
-
-bool net_is_drained(const struct net_connection *connection)
-{
-    int queued = 0;
-    return !connection->is_closed && connection->unsent_bytes == 0 &&
-           ioctl(connection->watcher.fd, SIOCOUTQ, &queued) == 0 && queued == 0;
 }
 
 void net_flush_dirty(struct net_loop *loop, bool may_use_ring)

@@ -299,7 +299,6 @@ static void test_a_ping_behind_a_backlog_is_late_only_after_the_backlog(void **s
     const int large_bytes = 4 << 20;
     const int fd = net_descriptor(fixture.ws->net);
     assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &large_bytes, sizeof(int)), 0);
-    assert_int_equal(setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &large_bytes, sizeof(int)), 0);
     ON_LOOP(fixture.peer, respond(pattern(0, 300u << 10)));
     pass_ms(WS_IDLE_PING_NS / NS_PER_MS + 750);
     AWAIT(fixture.ws->is_ping_sent);

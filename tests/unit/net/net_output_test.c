@@ -169,13 +169,13 @@ static struct peer *connect_stalled(size_t size)
     struct peer *peer = connect_peer();
     const int small_bytes = 4096;
     assert_int_equal(setsockopt(peer->fd, SOL_SOCKET, SO_RCVBUF, &small_bytes, sizeof(int)), 0);
-    int fd = net_descriptor(peer->net);
-    int unsent_max = 1; /* the socket is not writable while the kernel has unsent bytes */
-    assert_int_equal(setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_max, sizeof(int)), 0);
     enter_loop(net_loop_of(peer->net));
     do {
         net_write(peer->net, pattern(0, size));
     } while (net_flush(peer->net));
+    int fd = net_descriptor(peer->net);
+    int unsent_max = 1; /* the socket is not writable while the kernel has unsent bytes */
+    CHECK(setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_max, sizeof(int)) == 0);
     leave_loop();
     settle();
     return peer;
@@ -231,19 +231,40 @@ static int kernel_bytes(const struct peer *peer)
     return queued;
 }
 
-static void test_the_kernel_holds_little_for_a_client_that_does_not_read(void **state)
+/* Returns how much the kernel has taken for a client that does not read. */
+static int fill_socket(struct peer *peer)
 {
-    bench.client_buffer_bytes = 2048;
-    start_port();
-    struct peer *peer = connect_peer();
     const int large_bytes = LARGE_BYTES;
-    assert_int_equal(
-        setsockopt(net_descriptor(peer->net), SOL_SOCKET, SO_SNDBUF, &large_bytes, sizeof(int)), 0);
-    ON_LOOP(peer, net_lend(peer->net, pattern(0, 4 * LARGE_BYTES)));
-    settle();
     int held = 0;
+    CHECK(setsockopt(net_descriptor(peer->net), SOL_SOCKET, SO_SNDBUF, &large_bytes, sizeof(int)) ==
+          0);
+    ON_LOOP(peer, net_lend(peer->net, pattern(0, LARGE_BYTES / 2)));
+    settle();
     ON_LOOP(peer, held = kernel_bytes(peer));
-    assert_in_range(held, NET_KERNEL_UNSENT_BYTES_MAX / 2, NET_KERNEL_UNSENT_BYTES_MAX + 65536);
+    return held;
+}
+
+static void test_the_kernel_holds_much_only_for_a_few_clients(void **state)
+{
+    enum { LITTLE_BYTES = NET_KERNEL_UNSENT_BYTES_MAX + 65536 };
+    bench.client_buffer_bytes = 16384;
+    start_port();
+    for (size_t i = 0; i < NET_LIFTED_MAX; i++) {
+        assert_true(fill_socket(connect_peer()) > LITTLE_BYTES);
+    }
+    assert_in_range(fill_socket(connect_peer()), 1, LITTLE_BYTES);
+
+    struct peer *closed = &bench.peers[0];
+    ON_LOOP(closed, net_close(closed->net));
+    AWAIT(closed->closed == 1);
+    assert_true(fill_socket(connect_peer()) > LITTLE_BYTES);
+
+    struct peer *drained = &bench.peers[1];
+    uint8_t block[65536];
+    UNTIL((recv(drained->fd, block, sizeof(block), 0), HOLDS(net_is_drained(drained->net))));
+    pass_ms(1500);
+    assert_true(fill_socket(connect_peer()) > LITTLE_BYTES);
+    assert_in_range(fill_socket(drained), 1, LITTLE_BYTES);
 }
 
 /* Returns a client that has been blocked for 2 of 3 s, and then drains `bytes` or a little more. */
@@ -312,7 +333,7 @@ int main(void)
         PLAIN(test_a_stalled_client_is_closed_only_while_memory_is_short),
         PLAIN(test_a_refused_charge_counts_as_short_memory_and_spares_small_queues),
         PLAIN(test_stall_ms_counts_from_the_last_progress),
-        PLAIN(test_the_kernel_holds_little_for_a_client_that_does_not_read),
+        PLAIN_AND_TLS(test_the_kernel_holds_much_only_for_a_few_clients),
         PLAIN(test_a_reader_that_only_drains_the_kernels_buffer_is_not_stalled),
         PLAIN(test_a_trickle_does_not_excuse_a_late_pong),
         PLAIN(test_a_trickle_does_not_keep_a_connection),

@@ -1,0 +1,60 @@
+/* Bounds the unsent output that waits in the kernel, where no budget counts it. A socket takes
+ * little. For a few that fill up, the limit is lifted until they have drained: a response then
+ * outlasts a shutdown, and a ping gets behind a backlog. */
+#include "net/net_internal.h"
+
+#include <linux/sockios.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+
+/* 0: only the socket's buffer limits it. */
+static void set_limit(int fd, int bytes)
+{
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof(bytes));
+}
+
+void net_limit_kernel_queue(int fd)
+{
+    set_limit(fd, NET_KERNEL_UNSENT_BYTES_MAX);
+}
+
+bool net_lift_kernel_limit(struct net_connection *connection)
+{
+    struct net_loop *loop = connection->loop;
+    if (!list_is_empty(&connection->lifted_link) || loop->lifted_count == NET_LIFTED_MAX) {
+        return false;
+    }
+    list_push_back(&loop->lifted, &connection->lifted_link);
+    loop->lifted_count++;
+    set_limit(connection->watcher.fd, 0);
+    return true;
+}
+
+void net_restore_kernel_limit(struct net_connection *connection)
+{
+    if (!list_is_empty(&connection->lifted_link)) {
+        list_remove(&connection->lifted_link);
+        connection->loop->lifted_count--;
+        net_limit_kernel_queue(connection->watcher.fd);
+    }
+}
+
+bool net_is_drained(const struct net_connection *connection)
+{
+    int queued = 0;
+    return !connection->is_closed && connection->unsent_bytes == 0 &&
+           ioctl(connection->watcher.fd, SIOCOUTQ, &queued) == 0 && queued == 0;
+}
+
+void net_restore_drained(struct net_loop *loop)
+{
+    for (struct list *link = loop->lifted.next; link != &loop->lifted;) {
+        struct net_connection *connection = LIST_ENTRY(link, struct net_connection, lifted_link);
+        link = link->next;
+        if (net_is_drained(connection)) {
+            net_restore_kernel_limit(connection);
+        }
+    }
+}
