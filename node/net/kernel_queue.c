@@ -1,6 +1,9 @@
 /* Bounds the unsent output that waits in the kernel, where no budget counts it. A socket takes
  * little. For a few that fill up, the limit is lifted until they have drained: a response then
- * outlasts a shutdown, and a ping gets behind a backlog. */
+ * outlasts a shutdown, and a ping gets behind a backlog.
+ *
+ * The rest waits in the node's memory. Only subjects' shares keep it from starving other clients
+ * there, so a node without authentication sets no limit. */
 #include "net/net_internal.h"
 
 #include <linux/sockios.h>
@@ -15,15 +18,23 @@ static void set_limit(int fd, int bytes)
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof(bytes));
 }
 
-void net_limit_kernel_queue(int fd)
+static bool has_limit(const struct net_port *port)
 {
-    set_limit(fd, NET_KERNEL_UNSENT_BYTES_MAX);
+    return atomic_load(&port->memory->has_subjects);
+}
+
+void net_limit_kernel_queue(const struct net_port *port, int fd)
+{
+    if (has_limit(port)) {
+        set_limit(fd, NET_KERNEL_UNSENT_BYTES_MAX);
+    }
 }
 
 bool net_lift_kernel_limit(struct net_connection *connection)
 {
     struct net_loop *loop = connection->loop;
-    if (!list_is_empty(&connection->lifted_link) || loop->lifted_count == NET_LIFTED_MAX) {
+    if (!has_limit(loop->port) || !list_is_empty(&connection->lifted_link) ||
+        loop->lifted_count == NET_LIFTED_MAX) {
         return false;
     }
     list_push_back(&loop->lifted, &connection->lifted_link);
@@ -37,7 +48,7 @@ void net_restore_kernel_limit(struct net_connection *connection)
     if (!list_is_empty(&connection->lifted_link)) {
         list_remove(&connection->lifted_link);
         connection->loop->lifted_count--;
-        net_limit_kernel_queue(connection->watcher.fd);
+        net_limit_kernel_queue(connection->loop->port, connection->watcher.fd);
     }
 }
 

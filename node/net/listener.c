@@ -70,7 +70,7 @@ static uint32_t welcome(const struct net_listener *listener, int fd,
     net_port_hold(port);
     const int on = 1;
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-    net_limit_kernel_queue(fd);
+    net_limit_kernel_queue(port, fd);
     connection->loop = &port->loops[port->next_loop++ % port->options.loop_count];
     if (accept_is_short(fd, ACCEPT_KEPT_BY_CLIENTS)) {
         connection->loop = port->loops; /* where it can be traded in its turn */

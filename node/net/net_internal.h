@@ -188,7 +188,7 @@ void net_close_stalled(struct net_loop *loop);
 
 /* ---- kernel_queue.c ---- */
 
-void net_limit_kernel_queue(int fd);
+void net_limit_kernel_queue(const struct net_port *port, int fd);
 /* For a full socket. Returns whether it may take more now. */
 bool net_lift_kernel_limit(struct net_connection *connection);
 void net_restore_kernel_limit(struct net_connection *connection);

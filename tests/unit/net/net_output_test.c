@@ -249,6 +249,7 @@ static void test_the_kernel_holds_much_only_for_a_few_clients(void **state)
     enum { LITTLE_BYTES = NET_KERNEL_UNSENT_BYTES_MAX + 65536 };
     bench.client_buffer_bytes = 16384;
     start_port();
+    atomic_store(&bench.memory.has_subjects, true);
     for (size_t i = 0; i < NET_LIFTED_MAX; i++) {
         assert_true(fill_socket(connect_peer()) > LITTLE_BYTES);
     }
