@@ -232,5 +232,5 @@ test('a daily limit refuses a change, and does not hold up the queue', async () 
   await Promise.allSettled(Array.from({ length: 200 }, () => scene.bob.call('AddChannelMembers', { channelId: 'general', userIds: ['ann'] }, RETRY)));
   const page = await open(scene.bob, '#general');
   await say(page, '/invite @root');
-  await see(page, '#conversation', /did not work.*in a day/);
+  await see(page, '#conversation', /did not work.*daily limit/);
 });
