@@ -31,6 +31,22 @@ def test_a_cancelled_wait_loses_nothing(node):
     run(node, body)
 
 
+def test_without_auto_ack_a_message_comes_again_until_ack(node):
+    node.payloads += [b"first", b"second"]
+
+    async def body(client):
+        async with client.consume("c", name="bot", auto_ack=False) as consumer:
+            for _ in range(2):
+                message = await anext(consumer)
+                assert await message.reply("answer") == 3
+            message.ack()
+            assert [(await anext(consumer)).text for _ in range(2)] == ["second", "second"]
+        assert [each async for each in consumer] == []
+
+    run(node, body)
+    assert node.mark == 1
+
+
 def test_closing_is_an_error_of_waiting_calls_and_not_their_cancellation(node):
     async def body(client):
         node.may_store.clear()

@@ -183,13 +183,14 @@ with client.consume('c', name='bot') as consumer:
     assert node.mark == mark
 
 
-def test_a_bot_that_opens_its_consumer_again_answers_each_message_once(node):
+@pytest.mark.parametrize("auto_ack", [True, False], ids=["opens its consumer again", "goes on without auto_ack"])
+def test_an_interrupted_bot_answers_each_message_once(node, auto_ack):
     """Interrupts its own code and the first level of each call, which includes what the library cannot see."""
-    body = """
+    body = f"auto_ack = {auto_ack}" + """
 import contextlib
 def work():
     while not (message := next(consumer)).text.startswith('question'):
-        pass
+        message.ack()
     message.reply(message.text.replace('question', 'answer'))
     message.ack()
     return message.text
@@ -197,7 +198,7 @@ def in_work(frame, event, _):
     global left
     if work.__code__ in (frame.f_code, frame.f_back and frame.f_back.f_code) and (left := left - 1) == 0:
         raise KeyboardInterrupt
-consumer = client.consume('c', name='bot')
+consumer = client.consume('c', name='bot', auto_ack=auto_ack)
 for point in itertools.count(1):
     client.send('c', f'question {point}')
     left = point
@@ -205,9 +206,10 @@ for point in itertools.count(1):
         sys.setprofile(in_work)
         work()
     sys.setprofile(None)
-    consumer.close()
+    if auto_ack:
+        consumer.close()
+        consumer = client.consume('c', name='bot')
     client.send('c', f'question after {point}')
-    consumer = client.consume('c', name='bot')
     while work() != f'question after {point}':
         pass
     if left > 0:

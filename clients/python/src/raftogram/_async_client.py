@@ -185,6 +185,7 @@ class AsyncClient:
         direct: bool = False,
         from_now: bool = False,
         on_gap: Callable[[Gap], object] | None = None,
+        auto_ack: bool = True,
         timeout: float | None = None,
     ) -> AsyncConsumer:
         """Yields the messages that `name` has not finished with, from one channel or from all that it may read.
@@ -194,9 +195,11 @@ class AsyncClient:
 
         With `inbox`, it reads only the mentions of `name` and the replies to it, and with `direct` also all that
         others write in its direct channels. `from_now` first marks all that there is as read.
+
+        Without `auto_ack`, only `ack()` finishes a message: until then, the consumer yields it again.
         """
         intake = self._intake(channel_id, name, inbox, direct, from_now, timeout)
-        return AsyncConsumer(self._session.sender, intake, on_gap)
+        return AsyncConsumer(self._session.sender, intake, on_gap, auto_ack)
 
     def history(
         self,

@@ -21,7 +21,7 @@ from raftogram._feed import AsyncFeed
 from raftogram._future import InterruptibleFuture
 from raftogram._messages import Json, Kind, Message
 from raftogram._sender import Mentions, Sender
-from raftogram._steps import Step, Steps
+from raftogram._steps import Step
 from raftogram._stubs import StubChannel
 from raftogram._subscription import AsyncSubscription
 from raftogram._tls import TLS
@@ -134,7 +134,7 @@ class Delivery(BaseDelivery):
         return sequence
 
     def ack(self) -> None:
-        """Finishes with this message. Asking for the next one does so too, unless its last `reply` was interrupted."""
+        """Finishes with this message. With `auto_ack`, so does asking for the next, unless `reply` was interrupted."""
         self._is_interrupted = False
         super().ack()
 
@@ -142,23 +142,24 @@ class Delivery(BaseDelivery):
 class Consumer:
     """An iterator over unfinished messages. One thread at a time may iterate, and any may close it."""
 
-    def __init__(self, sender: Sender, intake: Intake, on_gap: Callable[[Gap], object] | None) -> None:
+    def __init__(self, sender: Sender, intake: Intake, on_gap: Callable[[Gap], object] | None, auto_ack: bool) -> None:
         self._sender = sender
         self._intake = intake
         self._items = _Feed(intake)
         self._on_gap = on_gap
+        self._auto_ack = auto_ack
         self._current: Delivery | None = None
 
     def __iter__(self) -> Self:
         return self
 
     def __next__(self) -> Delivery:
-        if self._current is not None and self._current._is_interrupted:
+        current = self._current
+        if current is not None and (current._is_interrupted or not (self._auto_ack or current._is_acked)):
             if self._intake._is_finished:
                 raise StopIteration
-            self._current._replies = Steps()  # The program starts over, and its replies get the same ids.
-            self._current._is_interrupted = False
-            return self._current
+            current._again()._is_interrupted = False
+            return current
         self._current = None
         while True:
             self._intake.finish()
@@ -398,6 +399,7 @@ class Client:
         direct: bool = False,
         from_now: bool = False,
         on_gap: Callable[[Gap], object] | None = None,
+        auto_ack: bool = True,
         timeout: float | None = None,
     ) -> Consumer:
         """Opens a consumer of the messages that `name` has not finished with, in one channel or all that it may read.
@@ -407,9 +409,11 @@ class Client:
 
         With `inbox`, it reads only the mentions of `name` and the replies to it, and with `direct` also all that
         others write in its direct channels. `from_now` first marks all that there is as read.
+
+        Without `auto_ack`, only `ack()` finishes a message: until then, the consumer yields it again.
         """
         intake = _run(self._core._intake(channel_id, name, inbox, direct, from_now, timeout).__aenter__)
-        return Consumer(self._core._session.sender, intake, on_gap)
+        return Consumer(self._core._session.sender, intake, on_gap, auto_ack)
 
     def serve(self, app: App, *, timeout: float | None = None) -> None:
         """Registers the app's commands, and handles them and its presses at least once each, until the client closes.

@@ -67,6 +67,7 @@ class BaseDelivery(Message):
         self._marks = intake.marks
         self._sender = sender
         self._replies = Steps()
+        self._is_acked = False
 
     @property
     def mentions(self) -> bool:
@@ -74,8 +75,13 @@ class BaseDelivery(Message):
         return mentions(self, self._marks.reader_id, self._marks.has_account)
 
     def ack(self) -> None:
-        """Finishes with this message. Asking for the next one does so too, so it is needed only before `break`."""
+        """Finishes with this message. With `auto_ack`, asking for the next one does so too."""
         self._marks.advance(self._place, self.sequence)
+        self._is_acked = True
+
+    def _again(self) -> Self:
+        self._replies = Steps()  # The program starts over, and its replies get the same ids.
+        return self
 
     def _note_failure(self, step: Step, raised: BaseException) -> None:
         self._replies.fail(step)
@@ -245,21 +251,28 @@ class Intake(AsyncFeed[Message | Gap]):
 class AsyncConsumer:
     """An async iterator over unfinished messages. It opens at `async with`, or else at the first iteration."""
 
-    def __init__(self, sender: Sender, intake: Intake, on_gap: Callable[[Gap], object] | None) -> None:
+    def __init__(self, sender: Sender, intake: Intake, on_gap: Callable[[Gap], object] | None, auto_ack: bool) -> None:
         self._sender = sender
         self._intake = intake
         self._on_gap = on_gap
+        self._auto_ack = auto_ack
+        self._current: AsyncDelivery | None = None
 
     def __aiter__(self) -> Self:
         return self
 
     async def __anext__(self) -> AsyncDelivery:
+        if self._current is not None and not (self._auto_ack or self._current._is_acked):
+            if self._intake._is_finished:
+                raise StopAsyncIteration
+            return self._current._again()
         while True:
             self._intake.finish()
             item = await anext(self._intake)
             if isinstance(item, Message):
                 self._intake.hold(item)
-                return AsyncDelivery(item, self._intake, self._sender)
+                self._current = AsyncDelivery(item, self._intake, self._sender)
+                return self._current
             try:
                 if self._on_gap is not None:
                     result = self._on_gap(item)
