@@ -47,6 +47,7 @@ struct lean_target {
     struct tcp tcp;
     struct buf out;
     struct list waiting; /* operations, for the server's window */
+    bool is_lost;        /* the connection */
     int64_t window_bytes;
     uint32_t next_stream_id;
     uint8_t header_count; /* in HPACK's table */
@@ -153,6 +154,12 @@ static void lean_flush(struct target *base)
 {
     struct lean_target *target = CONTAINER_OF(base, struct lean_target, base);
     pthread_mutex_lock(&target->lock);
+    for (struct list *link; target->is_lost && (link = list_pop_front(&target->waiting)) != NULL;) {
+        struct operation *operation = LIST_ENTRY(link, struct operation, link);
+        pthread_mutex_unlock(&target->lock);
+        operation->on_done(operation, OUTCOME_ERROR, "the connection is lost");
+        pthread_mutex_lock(&target->lock);
+    }
     while (!list_is_empty(&target->waiting) &&
            target->window_bytes >= target->options->payload_bytes + REQUEST_EXTRA_BYTES) {
         add_request(target, LIST_ENTRY(list_pop_front(&target->waiting), struct operation, link));
@@ -257,7 +264,20 @@ static void read_frames(struct lean_target *target)
     in->size -= at;
 }
 
-/* When the connection is lost, the load reports the calls in flight as unfinished. */
+/* Puts the calls in flight back among those that wait, which fail from now on. */
+static void note_loss(struct lean_target *target)
+{
+    pthread_mutex_lock(&target->lock);
+    target->is_lost = true;
+    for (struct call *call = target->calls; call < target->calls + target->slot_count; call++) {
+        if (call->operation != NULL) {
+            list_push_back(&target->waiting, &call->operation->link);
+            call->operation = NULL;
+        }
+    }
+    pthread_mutex_unlock(&target->lock);
+}
+
 static void *run_reader(void *context)
 {
     struct lean_target *target = context;
@@ -268,6 +288,9 @@ static void *run_reader(void *context)
             rc = tcp_read(&target->tcp, &target->in);
             pthread_mutex_unlock(&target->lock);
             read_frames(target);
+            if (rc != 0) {
+                note_loss(target);
+            }
             lean_flush(&target->base);
         }
     }
