@@ -71,7 +71,21 @@ static void on_opened(void *context, const struct dispatch_status *status, uint6
     tell(source, FEED_OPENED);
 }
 
-static bool may_read(void *context)
+/* Pages from the reserve are small, so that the kernel takes them whole. Otherwise a client that
+ * has just stopped reading would hold the reserve until it is disconnected. */
+static bool take_page_memory(struct feed_source *source, bool *is_from_reserve)
+{
+    struct budget *memory = source->feed->session->host->memory;
+    const bool is_drained = atomic_exchange(&source->feed->is_drained, false);
+    if (budget_take_for(memory, source->owner, BUDGET_BULK, PAGE_BYTES_RESERVED)) {
+        return true;
+    }
+    *is_from_reserve = true;
+    return is_drained &&
+           budget_take_for(memory, source->owner, BUDGET_PREFERRED, PAGE_BYTES_RESERVED);
+}
+
+static bool may_read(void *context, bool *wants_small_page)
 {
     struct feed_source *source = context;
     struct feed *feed = source->feed;
@@ -79,15 +93,11 @@ static bool may_read(void *context)
         tell(source, FEED_PARKED);
         return false;
     }
-    struct budget *memory = feed->session->host->memory;
-    if (!budget_take_for(memory, source->owner, BUDGET_BULK, PAGE_BYTES_RESERVED) &&
-        !(atomic_exchange(&feed->is_drained, false) &&
-          budget_take_for(memory, source->owner, BUDGET_PREFERRED, PAGE_BYTES_RESERVED))) {
+    if (!take_page_memory(source, wants_small_page)) {
         atomic_store(&feed->has_page, false);
         tell(source, FEED_STARVED);
         return false;
     }
-    atomic_store(&feed->is_drained, false);
     source->is_reading = true;
     return true;
 }

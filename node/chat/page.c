@@ -88,6 +88,18 @@ int page_restrict(struct message_page *page, uint64_t floor, uint64_t end,
     return 0;
 }
 
+uint64_t page_end_within(const struct message_page *page, size_t bytes_max)
+{
+    size_t bytes = 0;
+    for (size_t i = 0; i < page->count; i++) {
+        bytes += message_page_bytes(page->messages[i]);
+        if (i > 0 && bytes > bytes_max) {
+            return page->messages[i]->sequence;
+        }
+    }
+    return 0;
+}
+
 struct page_encoding *page_encoding(struct message_page *page, unsigned slot,
                                     struct page_encoding *encoding)
 {

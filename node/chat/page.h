@@ -35,6 +35,9 @@ void page_unref(struct message_page *page); /* accepts NULL */
  * reference, to the same page if nothing is hidden. Errors: ERR_NOMEM. */
 int page_restrict(struct message_page *page, uint64_t floor, uint64_t end,
                   struct message_page **out);
+/* Returns the sequence of the first message beyond `bytes_max`; 0 if there is none. The page's
+ * first message is never beyond it. */
+uint64_t page_end_within(const struct message_page *page, size_t bytes_max);
 /* Returns the encoding in `slot`, and puts `encoding` there if the slot is empty. If another
  * thread was first, `encoding` is destroyed and the other one returned. NULL `encoding` only
  * looks. The page owns the result. */

@@ -430,8 +430,8 @@ struct dispatch_subscription_events {
      * True: `page`, `idle` or `ended` follows at once.
      * False: the page is not read, and dispatch_subscription_next() must ask for it again. So a
      * frontend bounds the memory of many subscriptions, each of which has asked for its next page.
-     */
-    bool (*may_read)(void *context);
+     * If it sets `*wants_small_page`, the page has about 16 KiB, or one message. */
+    bool (*may_read)(void *context, bool *wants_small_page);
     /* Runs when dispatch ends the subscription: no leader for 10 s, damage, shutdown, or a caller
      * whose credential or right has ended. Only `closed` follows. */
     void (*ended)(void *context, const struct dispatch_status *status);

@@ -2,8 +2,8 @@
  * little. For a few that fill up, the limit is lifted until they have drained: a response then
  * outlasts a shutdown, and a ping gets behind a backlog.
  *
- * The rest waits in the node's memory. Only subjects' shares keep it from starving other clients
- * there, so a node without authentication sets no limit. */
+ * The rest waits in the node's memory, in its owner's share. Without authentication all clients may
+ * be one owner, so there is no limit then. */
 #include "net/net_internal.h"
 
 #include <linux/sockios.h>

@@ -136,7 +136,10 @@ static bool may_read(struct dispatch_subscription *subscription)
     pthread_mutex_lock(&subscription->lock);
     subscription->is_behind = true;
     pthread_mutex_unlock(&subscription->lock);
-    return subscription->events.may_read(subscription->events.context);
+    bool wants_small_page = false;
+    const bool may = subscription->events.may_read(subscription->events.context, &wants_small_page);
+    subscription->wants_small_page = wants_small_page;
+    return may;
 }
 
 /* A trim may have taken the member's LEFT along. Errors: as find_channel(). */
@@ -216,8 +219,9 @@ static uint64_t find_left(const struct dispatch_subscription *subscription, stru
     return 0;
 }
 
-/* Returns the last sequence that was delivered; 0: none. */
-static uint64_t deliver(struct dispatch_subscription *subscription, struct message_page *page)
+/* Delivers `page`, which is `whole` or its beginning. Returns its last sequence; 0: none. */
+static uint64_t deliver_part(struct dispatch_subscription *subscription,
+                             const struct message_page *whole, struct message_page *page)
 {
     const struct page_encoding *encoding =
         page->count > 0 ? dispatch_encode_page(page, subscription->events.format) : NULL;
@@ -227,12 +231,12 @@ static uint64_t deliver(struct dispatch_subscription *subscription, struct messa
     }
     uint64_t sequence = encoding != NULL ? page->messages[encoding->count - 1]->sequence : 0;
     pthread_mutex_lock(&subscription->lock);
-    subscription->is_behind = page->has_more;
+    subscription->is_behind = whole->has_more;
     if (encoding == NULL) {
         hub_wait(&subscription->hub);
     } else {
         subscription->hub.after_sequence = sequence;
-        subscription->is_behind = page->has_more || encoding->count < page->count;
+        subscription->is_behind = whole->has_more || encoding->count < whole->count;
     }
     pthread_mutex_unlock(&subscription->lock);
     if (encoding != NULL) {
@@ -240,6 +244,22 @@ static uint64_t deliver(struct dispatch_subscription *subscription, struct messa
     } else if (subscription->events.idle != NULL) {
         subscription->events.idle(subscription->events.context);
     }
+    return sequence;
+}
+
+/* Returns the last sequence that was delivered; 0: none. */
+static uint64_t deliver(struct dispatch_subscription *subscription, struct message_page *page)
+{
+    if (!subscription->wants_small_page) {
+        return deliver_part(subscription, page, page);
+    }
+    struct message_page *part = NULL;
+    if (page_restrict(page, 0, page_end_within(page, SMALL_PAGE_BYTES), &part) != 0) {
+        end_with_error(subscription, ERR_NOMEM);
+        return 0;
+    }
+    const uint64_t sequence = deliver_part(subscription, page, part);
+    page_unref(part);
     return sequence;
 }
 

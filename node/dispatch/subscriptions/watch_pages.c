@@ -38,7 +38,9 @@ struct draft {
 
 static bool is_full(const struct draft *draft)
 {
-    return draft->count == CHANGES_MAX || draft->bytes >= CHANGES_BYTES_MAX;
+    const bool is_small = draft->watch->subscription->wants_small_page;
+    return draft->count == CHANGES_MAX ||
+           draft->bytes >= (is_small ? SMALL_PAGE_BYTES : CHANGES_BYTES_MAX);
 }
 
 static void keep(struct draft *draft, struct change *change)

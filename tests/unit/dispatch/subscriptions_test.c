@@ -14,6 +14,7 @@ struct listening {
     uint64_t received; /* the last sequence; each page must follow the one before */
     size_t page_count; /* messages in the newest page */
     bool has_fault;
+    bool wants_small_pages;
     bool is_reading_allowed;
     int asked; /* whether it may be read */
     int idle;
@@ -58,11 +59,12 @@ static void on_closed(void *context)
     CHANGE(listening->closed++);
 }
 
-static bool may_read(void *context)
+static bool may_read(void *context, bool *wants_small_page)
 {
     struct listening *listening = context;
     bool is_allowed;
-    CHANGE(listening->asked++; is_allowed = listening->is_reading_allowed);
+    CHANGE(listening->asked++; is_allowed = listening->is_reading_allowed;
+           *wants_small_page = listening->wants_small_pages);
     return is_allowed;
 }
 
@@ -200,6 +202,21 @@ static void test_stored_messages_come_first_and_new_ones_follow_without_a_seam(v
     dispatch_subscription_next(listening.subscription);
     send_many(&testing->chat, "g", 3, 2);
     AWAIT(listening.received == 5);
+    close_listening(&listening);
+}
+
+static void test_small_pages_leave_no_message_out(void **state)
+{
+    struct testing *testing = *state;
+    struct listening listening;
+    send_many(&testing->chat, "g", 0, 1000);
+    open_behind(testing, &listening, 0);
+    CHANGE(listening.wants_small_pages = true);
+    next_page(&listening);
+    assert_in_range(listening.received, 2, 499);
+    while (listening.received < 1000) {
+        next_page(&listening);
+    }
     close_listening(&listening);
 }
 
@@ -368,6 +385,7 @@ int main(void)
         TEST(test_a_cursor_past_the_end_or_of_another_cluster_is_refused),
         TEST(test_what_the_node_does_not_take_is_refused),
         TEST(test_stored_messages_come_first_and_new_ones_follow_without_a_seam),
+        TEST(test_small_pages_leave_no_message_out),
         TEST(test_live_only_begins_at_the_end),
         TEST(test_no_page_comes_unasked),
         TEST(test_a_page_that_may_not_be_read_comes_when_it_is_asked_for_again),
