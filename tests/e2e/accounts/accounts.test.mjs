@@ -147,6 +147,21 @@ test('under a path, a login reaches every tab, and a logout ends it there and er
   assert.deepEqual(strays, []);
 });
 
+test('a logout removes the service worker also while another tab holds its lock', async () => {
+  const page = await openAs(await team.register(code, 'lars'));
+  await until('the kept files', () => page.evaluate(() => caches.match('./').then(Boolean)));
+  await page.addInitScript(() => {
+    const name = `raftogram.registration ${location.origin}/`;
+    navigator.locks.request(name, async () => {
+      while (!(await navigator.locks.query()).pending.some((lock) => lock.name === name));
+    });
+  });
+  await fromAccountMenu(page, '#name-button');
+  await click(page, 'Log out');
+  await seeLogin(page, 'You have logged out');
+  await until('no service worker', () => page.evaluate(async () => !await navigator.serviceWorker.getRegistration()));
+});
+
 test('a logout is repeated if its connection is lost', async () => {
   const client = await team.register(code, 'lou');
   const page = await openAs(client);
