@@ -259,8 +259,9 @@ groups:
           description: The destination is full, slow or unreachable. raftogramctl status shows the cause.
 
       - alert: RaftogramBackupTooOld
+        # A backup that a wrong clock has dated in the future is of unknown age.
         expr: >
-          time() - raftogram_backup_last_success_timestamp_seconds > 2 * raftogram_backup_interval_seconds
+          abs(time() - raftogram_backup_last_success_timestamp_seconds) > 2 * raftogram_backup_interval_seconds
           unless raftogram_backup_interval_seconds == 0
         for: 30m
         labels: {severity: page}

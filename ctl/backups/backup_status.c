@@ -12,7 +12,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define AGE_BYTES 32
+#define AGE_BYTES 72
+#define CLOCK_SKEW_MS 60000 /* between this machine and a node, without a remark */
 
 bool backup_status_is_shared(const Raftogram__V1__BackupsStatus *backups)
 {
@@ -43,16 +44,21 @@ static void print_line(const char *node_id, const char *text, const char *detail
 static void format_age(int64_t unix_ms, char out[AGE_BYTES])
 {
     const int64_t age_ms = clock_wall_ms(clock_system()) - unix_ms;
-    output_format_seconds(age_ms > 0 ? (uint64_t)age_ms / 1000 : 0, out, AGE_BYTES);
+    const bool is_ahead = age_ms < -CLOCK_SKEW_MS;
+    const int64_t shown_ms = is_ahead ? -age_ms : age_ms > 0 ? age_ms : 0;
+    char span[32];
+    output_format_seconds((uint64_t)shown_ms / 1000, span, sizeof(span));
+    (void)snprintf(out, AGE_BYTES, "%s %s", span,
+                   is_ahead ? "IN THE FUTURE (check the clocks)" : "ago");
 }
 
 static void print_findings(const char *node_id, const Raftogram__V1__BackupsStatus *backups)
 {
     char age[AGE_BYTES];
-    char text[160];
+    char text[192];
     if (backups->last_verified_unix_ms > 0) {
         format_age(backups->last_verified_unix_ms, age);
-        (void)snprintf(text, sizeof(text), "last complete verification of the backups %s ago", age);
+        (void)snprintf(text, sizeof(text), "last complete verification of the backups %s", age);
         print_line(node_id, text, "");
     }
     if (backups->damaged_count > 0) {
@@ -72,8 +78,8 @@ static void print_findings(const char *node_id, const Raftogram__V1__BackupsStat
         const Raftogram__V1__BackupHistory *history = backups->histories[i];
         const bool is_own = strcmp(history->backup_id, backups->last_backup_id) == 0;
         format_age(history->unix_ms, age);
-        (void)snprintf(text, sizeof(text), "%.20s, %s ago, from host %.64s", history->backup_id,
-                       age, history->host[0] != '\0' ? history->host : "unknown");
+        (void)snprintf(text, sizeof(text), "%.20s, %s, from host %.64s", history->backup_id, age,
+                       history->host[0] != '\0' ? history->host : "unknown");
         print_line(node_id,
                    is_own ? "  this history ends with backup "
                           : "  another history ends with backup ",
@@ -109,7 +115,7 @@ static void print_series(const Raftogram__V1__StatusResponse *const *statuses, s
     char text[128];
     format_age(latest->last_success_unix_ms, age);
     if (latest->last_success_unix_ms > 0) {
-        (void)snprintf(text, sizeof(text), "last backup %s ago%s, in ", age, running);
+        (void)snprintf(text, sizeof(text), "last backup %s%s, in ", age, running);
     } else {
         (void)snprintf(text, sizeof(text), "%s%s, in ",
                        latest->damaged_count > 0 ? "NO INTACT BACKUP" : "NO BACKUP yet", running);

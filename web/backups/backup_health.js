@@ -14,6 +14,7 @@ import { commaList, isolate, sentences, t, tn } from '../languages/translate.js'
  * @property {string[]} warnings
  */
 
+const CLOCK_SKEW_MS = 60000; // between this device and a node, without a remark
 const ASK = t('Ask whoever runs your servers to look at “raftogramctl status”.');
 
 /** @param {number} ms */
@@ -63,7 +64,8 @@ export function backupHealthOf(backups, now) {
   const none = damagedCount > 0 ? t('There is no intact backup.') : t('There is no backup yet.');
   const age = { duration: span(now - lastMs) };
   const latest = damagedCount > 0 ? t('The last intact backup was {duration} ago.', age) : t('The last good backup was {duration} ago.', age);
-  const last = lastMs > 0 ? latest : none;
+  const last = lastMs > now + CLOCK_SKEW_MS ? t('The last backup is dated in the future, so a clock is or was wrong.')
+    : lastMs > 0 ? latest : none;
   const next = isRunning ? t('One is running now.|backup') : t('They run every {duration}.|backups', { duration: span(Number(backups.everyMs)) });
   const hosts = commaList([...new Set(histories.map(({ host }) => host || t('an unknown server')))].sort());
   const problems = [

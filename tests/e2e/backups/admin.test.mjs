@@ -17,6 +17,7 @@ test('the words give the age, and say when there are no backups', () => {
     { sign: '', isFailing: false, text: 'The last good backup was 5\u00a0min ago. They run every 1\u00a0h.', verification: '',
       destination: 'Backups are kept in the storage bucket “b”. They are not encrypted.', warnings: [] });
   assert.match(backupHealthOf({ ...status, lastSuccessUnixMs: '0', isRunning: true }, 0).text, /no backup yet. One is running/);
+  assert.match(backupHealthOf({ ...status, lastSuccessUnixMs: '86400000' }, 0).text, /^The last backup is dated in the future/);
   assert.match(backupHealthOf(undefined, 0).text, /^No automatic backups/);
 });
 

@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { cpSync, mkdirSync, readFileSync, readdirSync, renameSync, rmSync, statfsSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
+import { YEAR_MS, setClock } from '../lib/clock.mjs';
 import { Cluster, runDaemon, until } from '../lib/cluster.mjs';
 import { ctl } from '../lib/ctl.mjs';
 import { hang } from '../lib/hang.mjs';
@@ -41,6 +42,11 @@ test('the schedule stores changes, prunes, and counts a run without a change as 
   await until('two more runs', async () => await metric(node, 'raftogram_backup_last_success_timestamp_seconds') >= seconds + 2);
   assert.deepEqual([await listed(node), await metric(node, 'raftogram_backup_stored_bytes_total')], [ids.slice(1), stored]);
   assert.match(await statusText(node), /node1: last backup \ds ago.*\n.*do not survive/);
+});
+
+test('status does not call a backup from the future recent', async (t) => {
+  const [, node] = await create(t, {}, { prepare: (each) => setClock(each, YEAR_MS) });
+  assert.match(await statusText(node), /last backup 36\dd\w* IN THE FUTURE \(check the clocks\)/);
 });
 
 test('status does not count a backup that verify has marked as damaged', async (t) => {

@@ -119,12 +119,14 @@ test('alerts fire for a nearly used quota and a stuck index, but not for files t
 
 test('alerts fire for backups that fail, are old or are not pruned, but not without a schedule', has('promtool'), () => {
   const firing = ['alertname="RaftogramBackupFailing",job="failing"', 'alertname="RaftogramBackupTooOld",job="old"',
-    'alertname="RaftogramBackupsNotOwned",job="copy"'];
+    'alertname="RaftogramBackupTooOld",job="future"', 'alertname="RaftogramBackupsNotOwned",job="copy"'];
   testAlerts({
     'raftogram_backup_failing{job="failing"}': '0x57 1x3',
     'raftogram_backup_failing{job="recovered"}': '1x57 0x3',
     'raftogram_backup_last_success_timestamp_seconds{job="old"}': '60x60',
     'raftogram_backup_interval_seconds{job="old"}': '600x60',
+    'raftogram_backup_last_success_timestamp_seconds{job="future"}': '86400x60',
+    'raftogram_backup_interval_seconds{job="future"}': '600x60',
     'raftogram_backup_last_success_timestamp_seconds{job="daily"}': '60x60',
     'raftogram_backup_interval_seconds{job="daily"}': '86400x60',
     'raftogram_backup_last_success_timestamp_seconds{job="off"}': '0x60',
