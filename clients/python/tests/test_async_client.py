@@ -47,6 +47,22 @@ def test_without_auto_ack_a_message_comes_again_until_ack(node):
     assert node.mark == 1
 
 
+def test_a_loop_without_ack_lets_other_tasks_run(node):
+    node.payloads.append(b"first")
+
+    async def body(client):
+        async with client.consume("c", name="bot", auto_ack=False) as consumer:
+            await anext(consumer)
+            closing = asyncio.create_task(consumer.close())
+            repeats = 0
+            async for _ in consumer:
+                repeats += 1
+                assert repeats < 1000
+            await closing
+
+    run(node, body)
+
+
 def test_closing_is_an_error_of_waiting_calls_and_not_their_cancellation(node):
     async def body(client):
         node.may_store.clear()

@@ -410,7 +410,7 @@ class Client:
         With `inbox`, it reads only the mentions of `name` and the replies to it, and with `direct` also all that
         others write in its direct channels. `from_now` first marks all that there is as read.
 
-        Without `auto_ack`, only `ack()` finishes a message: until then, the consumer yields it again.
+        Without `auto_ack`, asking for the next message does not finish the current one, which comes again.
         """
         intake = _run(self._core._intake(channel_id, name, inbox, direct, from_now, timeout).__aenter__)
         return Consumer(self._core._session.sender, intake, on_gap, auto_ack)

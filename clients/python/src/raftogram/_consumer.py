@@ -262,10 +262,12 @@ class AsyncConsumer:
         return self
 
     async def __anext__(self) -> AsyncDelivery:
-        if self._current is not None and not (self._auto_ack or self._current._is_acked):
-            if self._intake._is_finished:
+        if not self._auto_ack and (current := self._current) is not None:
+            await asyncio.sleep(0)  # A loop that never calls ack() must not starve other tasks.
+            if not (current._is_acked or self._intake._is_finished):
+                return current._again()
+            if not current._is_acked:
                 raise StopAsyncIteration
-            return self._current._again()
         while True:
             self._intake.finish()
             item = await anext(self._intake)
