@@ -12,7 +12,7 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
-/* 0: only the socket's buffer limits it. */
+/* 0: the system's default, which is usually the socket's buffer. */
 static void set_limit(int fd, int bytes)
 {
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof(bytes));
@@ -50,6 +50,12 @@ void net_restore_kernel_limit(struct net_connection *connection)
         connection->loop->lifted_count--;
         net_limit_kernel_queue(connection->loop->port, connection->watcher.fd);
     }
+}
+
+void net_discard_kernel_queue(const struct net_connection *connection)
+{
+    const struct linger reset = {.l_onoff = 1};
+    (void)setsockopt(connection->watcher.fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
 }
 
 bool net_is_drained(const struct net_connection *connection)

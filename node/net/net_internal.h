@@ -193,6 +193,8 @@ void net_limit_kernel_queue(const struct net_port *port, int fd);
 bool net_lift_kernel_limit(struct net_connection *connection);
 void net_restore_kernel_limit(struct net_connection *connection);
 void net_restore_drained(struct net_loop *loop);
+/* Makes the close a reset. The kernel would otherwise keep the output for minutes. */
+void net_discard_kernel_queue(const struct net_connection *connection);
 
 /* ---- input.c ---- */
 

@@ -333,6 +333,7 @@ void net_close_stalled(struct net_loop *loop)
             (connection->queued_bytes >= STALLED_BYTES_MIN &&
              net_must_reclaim(loop, net_owner(connection), connection->queued_ns,
                               connection->progress_ns))) {
+            net_discard_kernel_queue(connection);
             net_close(connection);
         }
     }

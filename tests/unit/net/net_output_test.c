@@ -4,6 +4,7 @@
 #include "net/net_internal.h"
 #include "net/send_ring.h"
 #include <linux/sockios.h>
+#include <poll.h>
 #include <sys/ioctl.h>
 
 #define LARGE_BYTES (1u << 20) /* far more than a socket takes */
@@ -317,6 +318,8 @@ static void test_a_trickle_does_not_keep_a_connection(void **state)
     struct peer *slow = drain_kernels_buffer(1);
     pass_ms(2000);
     assert_true(HOLDS(slow->closed == 1));
+    /* Only a reset gets past the output that the client has not read. */
+    assert_int_equal(poll(&(struct pollfd){.fd = slow->fd, .events = POLLRDHUP}, 1, 20000), 1);
 }
 
 int main(void)
