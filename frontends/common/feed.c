@@ -71,8 +71,8 @@ static void on_opened(void *context, const struct dispatch_status *status, uint6
     tell(source, FEED_OPENED);
 }
 
-/* Pages from the reserve are small, so that the kernel takes them whole. Otherwise a client that
- * has just stopped reading would hold the reserve until it is disconnected. */
+/* Pages from the reserve are small, so that the kernel takes them whole, unless one message is too
+ * large for it. A client that has just stopped reading then holds none of the reserve. */
 static bool take_page_memory(struct feed_source *source, bool *is_from_reserve)
 {
     struct budget *memory = source->feed->session->host->memory;

@@ -33,6 +33,7 @@ struct reader {
     struct fair_queue listings; /* the same, of watchers whose page is part of a listing */
     struct list paced;          /* the same, of those that join `ready` at paced_until_ns */
     uint64_t paced_until_ns;
+    bool wants_small_page; /* the subscription that it serves now */
     uint64_t slice_cpu_ns; /* its CPU time when the slice of jobs began */
     /* These lists are of dispatch_subscription.link. */
     struct list opening;       /* wait for the next shared barrier */

@@ -42,10 +42,9 @@ struct dispatch_subscription {
     bool is_begun : 1;  /* `job` has run */
     bool is_opened : 1; /* `opened` was called */
     bool is_closing : 1;
-    bool is_at_oldest : 1;     /* the first page begins at the channel's oldest message */
-    bool is_paced : 1;         /* its next page waits for the reader's paced_until_ns */
-    bool is_of_guest : 1;      /* at its last check */
-    bool wants_small_page : 1; /* of SMALL_PAGE_BYTES, for the read in progress */
+    bool is_at_oldest : 1; /* the first page begins at the channel's oldest message */
+    bool is_paced : 1;     /* its next page waits for the reader's paced_until_ns */
+    bool is_of_guest : 1;  /* at its last check */
     bool is_private : 1;
     bool is_member : 1; /* it lasts until the first LEFT of `member` after `joined_sequence` */
     uint8_t member[ACCOUNT_KEY_BYTES];

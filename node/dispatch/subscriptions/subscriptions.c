@@ -10,6 +10,7 @@
 #define PACED_SUBSCRIBERS_MIN 32
 #define PACED_MESSAGES_MIN 16
 #define PACE_NS (10 * NS_PER_MS)
+#define SMALL_PAGE_MESSAGES 100 /* are read for one; about as many short ones fit */
 
 void subscription_drop_expiry(struct dispatch_subscription *subscription)
 {
@@ -130,16 +131,15 @@ static void end_with_error(struct dispatch_subscription *subscription, int error
  * at any moment, and dispatch_subscription_next() must then make it ready. */
 static bool may_read(struct dispatch_subscription *subscription)
 {
+    subscription->reader->wants_small_page = false;
     if (subscription->events.may_read == NULL) {
         return true;
     }
     pthread_mutex_lock(&subscription->lock);
     subscription->is_behind = true;
     pthread_mutex_unlock(&subscription->lock);
-    bool wants_small_page = false;
-    const bool may = subscription->events.may_read(subscription->events.context, &wants_small_page);
-    subscription->wants_small_page = wants_small_page;
-    return may;
+    return subscription->events.may_read(subscription->events.context,
+                                         &subscription->reader->wants_small_page);
 }
 
 /* A trim may have taken the member's LEFT along. Errors: as find_channel(). */
@@ -158,6 +158,8 @@ static int check_skipped(struct dispatch_subscription *subscription, uint64_t af
 static int read_page(struct dispatch_subscription *subscription, struct last_read *last)
 {
     struct hub_subscription *hub = &subscription->hub;
+    const bool is_small = subscription->reader->wants_small_page;
+    const size_t limit = is_small ? SMALL_PAGE_MESSAGES : PAGE_MESSAGES_MAX;
     if (!subscription->is_at_oldest && hub->after_sequence + 1 < subscription->floor) {
         return ERR_TRIMMED;
     }
@@ -165,7 +167,7 @@ static int read_page(struct dispatch_subscription *subscription, struct last_rea
         last->channel_number == hub->channel_number &&
         last->created_index == subscription->created_index &&
         last->is_private == subscription->is_private && !subscription->is_at_oldest) {
-        last->is_reused = !subscription->is_member || last->is_plain;
+        last->is_reused = !is_small && (!subscription->is_member || last->is_plain);
         return 0;
     }
     /* The read may wait for the disk: what was delivered so far does not wait with it. */
@@ -182,14 +184,14 @@ static int read_page(struct dispatch_subscription *subscription, struct last_rea
     key.id = subscription->is_private ? conversation_mark_id(key.id, &memory) : key.id;
     struct chat *chat = subscription->reader->dispatch->chat;
     if (!subscription->is_at_oldest) {
-        int rc = chat_read_page(chat, &key, hub->after_sequence, PAGE_MESSAGES_MAX, &last->page);
+        int rc = chat_read_page(chat, &key, hub->after_sequence, limit, &last->page);
         last->is_paced = rc == 0 && last->page->count >= PACED_MESSAGES_MIN &&
                          !last->page->has_more && hub_count_peers(hub) >= PACED_SUBSCRIBERS_MIN;
         return rc;
     }
     key.floor = subscription->floor;
     last->channel_number = key.floor == 0 ? last->channel_number : 0; /* the page is its own */
-    int rc = chat_read_oldest_page(chat, &key, PAGE_MESSAGES_MAX, &last->page);
+    int rc = chat_read_oldest_page(chat, &key, limit, &last->page);
     if (rc == 0) {
         pthread_mutex_lock(&subscription->lock);
         hub->after_sequence = last->page->after_sequence;
@@ -250,7 +252,7 @@ static uint64_t deliver_part(struct dispatch_subscription *subscription,
 /* Returns the last sequence that was delivered; 0: none. */
 static uint64_t deliver(struct dispatch_subscription *subscription, struct message_page *page)
 {
-    if (!subscription->wants_small_page) {
+    if (!subscription->reader->wants_small_page) {
         return deliver_part(subscription, page, page);
     }
     struct message_page *part = NULL;

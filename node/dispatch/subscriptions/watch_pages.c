@@ -38,7 +38,7 @@ struct draft {
 
 static bool is_full(const struct draft *draft)
 {
-    const bool is_small = draft->watch->subscription->wants_small_page;
+    const bool is_small = draft->watch->subscription->reader->wants_small_page;
     return draft->count == CHANGES_MAX ||
            draft->bytes >= (is_small ? SMALL_PAGE_BYTES : CHANGES_BYTES_MAX);
 }
