@@ -46,6 +46,8 @@ struct fs_ops {
     int (*truncate)(struct fs *fs, struct fs_file *file, uint64_t size);
     int (*rename)(struct fs *fs, const char *from, const char *to); /* replaces `to` */
     int (*remove)(struct fs *fs, const char *path);
+    /* Asks the kernel to drop the file's synced pages from its cache. NULL: there is no cache. */
+    void (*evict)(struct fs *fs, const char *path);
     int (*make_dir)(struct fs *fs, const char *path); /* with parents, mode 0700; may exist */
     int (*list_dir)(struct fs *fs, const char *path, fs_name_fn each, void *context);
     /* fsync(2) of a directory: makes creations, renames and removals in it durable. */

@@ -211,6 +211,15 @@ static int posix_remove(struct fs *fs, const char *path)
     return unlink(path) == 0 ? 0 : error_of_errno(errno);
 }
 
+static void posix_evict(struct fs *fs, const char *path)
+{
+    int fd = open_fd(path, O_RDONLY);
+    if (fd >= 0) {
+        (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+        close(fd);
+    }
+}
+
 static int posix_sync_dir(struct fs *fs, const char *path)
 {
     int fd = open_fd(path, O_RDONLY | O_DIRECTORY);
@@ -325,6 +334,7 @@ static const struct fs_ops posix_ops = {
     .truncate = posix_truncate,
     .rename = posix_rename,
     .remove = posix_remove,
+    .evict = posix_evict,
     .make_dir = posix_make_dir,
     .list_dir = posix_list_dir,
     .sync_dir = posix_sync_dir,

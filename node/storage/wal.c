@@ -345,6 +345,11 @@ int wal_commit(struct wal *wal)
     return rc == 0 ? write_now(wal, write) : rc;
 }
 
+void wal_note_replicated(struct wal *wal, uint64_t index)
+{
+    wal->replicated = index;
+}
+
 int wal_begin_write(struct wal *wal, struct wal_write **out)
 {
     CHECK(!wal->is_damaged);

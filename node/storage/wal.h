@@ -129,6 +129,10 @@ uint64_t wal_staged_bytes(const struct wal *wal);
  * ERR_IO, ERR_NO_SPACE (cannot happen while wal_has_room()), ERR_NOMEM. */
 int wal_commit(struct wal *wal);
 
+/* Says that every voter has the entries up to `index`. Only their segments leave the page cache,
+ * because reading one from the disk would block the owner's thread. */
+void wal_note_replicated(struct wal *wal, uint64_t index);
+
 /* A commit in three steps, so that another thread can write while the owner goes on staging and
  * reading. The first takes everything that is staged. It returns NULL in `out` if nothing is
  * staged. The second writes and syncs; any thread. The third comes after it, and again on the

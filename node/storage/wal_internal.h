@@ -238,7 +238,8 @@ struct wal_roll {
         *previous;        /* the segment before it, or NULL; wal_segment_end_write() closes it */
     uint64_t link_offset; /* in `previous`; 0: no LINK */
     uint8_t link[SECTOR_BYTES];
-    bool is_first; /* `begun` is still to be made */
+    bool is_first;    /* `begun` is still to be made */
+    uint64_t evicted; /* the segment that leaves the page cache; 0: none */
 };
 
 /* Work for the disk, in this order: frame and mark, roll, removal. Of the log, whoever does it
@@ -293,6 +294,8 @@ struct wal {
     bool is_writing;        /* between wal_begin_write() and wal_end_write(); of the entries: */
     uint64_t writing_first; /* 0: none */
     uint64_t writing_last;
+
+    uint64_t replicated; /* see wal_note_replicated() */
 
     bool is_damaged;
     bool has_failed;

@@ -16,6 +16,9 @@
 #define SPARE_SLICE_BYTES (256u * 1024)
 /* Larger frames waste little of their pages, and are written faster through the page cache. */
 #define DIRECT_FRAME_BYTES_MAX 4096u
+/* Full segments that stay in the page cache, for a replica that is a little behind. Older ones are
+ * rarely read, and the next spare reuses their pages. */
+#define CACHED_SEGMENTS 4
 
 void wal_chain_follow(struct wal_chain *chain, const struct frame_header *header)
 {
@@ -463,6 +466,10 @@ static int write_roll(const struct wal *wal, const struct wal_roll *roll)
     if (rc == 0 && roll->link_offset != 0) {
         rc = write_link(wal->fs, roll);
     }
+    if (rc == 0 && roll->evicted != 0 && wal->fs->ops->evict != NULL &&
+        wal_segment_path(wal, roll->evicted, path) == 0) {
+        wal->fs->ops->evict(wal->fs, path);
+    }
     return rc == 0 && roll->is_first ? make_begun(wal) : rc;
 }
 
@@ -701,6 +708,18 @@ static int enter_segment(struct wal *wal, uint64_t size, const struct wal_roll *
     return wal_segment_add(wal, &segment);
 }
 
+/* Returns the segment that the next one pushes out of the newest, unless a voter needs it; or 0. */
+static uint64_t segment_to_evict(const struct wal *wal)
+{
+    if (wal->segment_count <= CACHED_SEGMENTS || wal->replicated < wal->index.base) {
+        return 0;
+    }
+    const uint64_t sequence = wal->segments[wal->segment_count - 1 - CACHED_SEGMENTS].sequence;
+    const struct wal_slot *needed = wal_index_at(&wal->index, wal->replicated + 1);
+    return needed == NULL || needed->state == SLOT_STAGED || needed->segment > sequence ? sequence
+                                                                                        : 0;
+}
+
 int wal_segment_prepare_roll(struct wal *wal, const struct wal_batch *batch, bool is_afresh,
                              struct wal_place *place)
 {
@@ -720,6 +739,7 @@ int wal_segment_prepare_roll(struct wal *wal, const struct wal_batch *batch, boo
     header.flags |= FRAME_IS_START;
     struct wal_roll roll = {
         .sequence = header.sequence, .previous = wal->current_file, .is_first = !wal->has_begun};
+    roll.evicted = segment_to_evict(wal);
     uint64_t size;
     int rc = take_file(wal, needed, &size, &roll.name);
     if (rc == 0 && !is_afresh && roll.previous != NULL) {

@@ -40,6 +40,16 @@ static struct lagging find_lagging(const struct node *node)
     return lagging;
 }
 
+raft_index node_replicated_index(const struct node *node)
+{
+    const struct lagging lagging = find_lagging(node);
+    raft_index index = wal_last_index(node->wal);
+    RAFT_FOR_EACH (i, lagging.voters) {
+        index = lagging.has[i] < index ? lagging.has[i] : index;
+    }
+    return index;
+}
+
 /* Not space.live_bytes, which is unknown in the first turn. */
 static uint64_t live_store_bytes(const struct node *node)
 {

@@ -27,6 +27,8 @@ struct node_outages {
 bool node_is_large(const struct node *node, uint64_t bytes);
 /* Returns how far the log may be cut, `target` at most. */
 raft_index node_keep_for_outages(struct node *node, raft_index target);
+/* Returns the last entry that every other voter is known to have. */
+raft_index node_replicated_index(const struct node *node);
 /* Notes that the log's first index has moved, for whatever reason. */
 void node_note_log_cut(struct node *node);
 /* Keeps the log for a peer that has connected, even if it was given up: it needs what follows its
