@@ -47,6 +47,22 @@ def test_without_auto_ack_a_message_comes_again_until_ack(node):
     assert node.mark == 1
 
 
+def test_a_repeat_does_not_renumber_the_replies_of_a_running_handler(node):
+    node.payloads.append(b"question")
+
+    async def body(client):
+        async with client.consume("c", name="bot", auto_ack=False) as consumer:
+            first = await anext(consumer)
+            await first.reply("working")
+            await anext(consumer)
+            await first.reply("result")
+            first.ack()
+            assert (await anext(consumer)).text == "working"
+
+    run(node, body)
+    assert node.payloads == [b"question", b"working", b"result"]
+
+
 def test_a_loop_without_ack_lets_other_tasks_run(node):
     node.payloads.append(b"first")
 

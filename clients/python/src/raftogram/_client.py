@@ -104,8 +104,6 @@ class Subscription(_Feed[Message]):
 class Delivery(BaseDelivery):
     """A message from a `Consumer`."""
 
-    _is_interrupted = False
-
     def reply(
         self,
         payload: str | bytes,
@@ -125,17 +123,17 @@ class Delivery(BaseDelivery):
             self._queue_reply(loop, future, step, payload, files, in_thread, buttons, layout, is_streaming, timeout)
             sequence = future.result()
         except BaseException as raised:
-            self._is_interrupted = not isinstance(raised, Exception)
+            self._progress.is_interrupted = not isinstance(raised, Exception)
             if future is not None and step is not None:
                 future.cancel()
                 self._note_failure(step, raised)
             raise
-        self._is_interrupted = False
+        self._progress.is_interrupted = False
         return sequence
 
     def ack(self) -> None:
         """Finishes with this message. With `auto_ack`, so does asking for the next, unless `reply` was interrupted."""
-        self._is_interrupted = False
+        self._progress.is_interrupted = False
         super().ack()
 
 
@@ -153,13 +151,16 @@ class Consumer:
     def __iter__(self) -> Self:
         return self
 
+    def _is_unfinished(self, delivery: Delivery) -> bool:
+        return delivery._progress.is_interrupted or not (self._auto_ack or delivery._progress.is_acked)
+
     def __next__(self) -> Delivery:
-        current = self._current
-        if current is not None and (current._is_interrupted or not (self._auto_ack or current._is_acked)):
+        if (current := self._current) is not None and self._is_unfinished(current):
             if self._intake._is_finished:
                 raise StopIteration
-            current._again()._is_interrupted = False
-            return current
+            again = current._again()
+            again._progress.is_interrupted = False
+            return again
         self._current = None
         while True:
             self._intake.finish()

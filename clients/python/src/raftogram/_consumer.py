@@ -2,6 +2,8 @@
 
 import asyncio
 import contextlib
+import copy
+import dataclasses
 import hashlib
 import inspect
 from collections.abc import Callable, Iterable
@@ -57,6 +59,14 @@ def reply_id(name: str, channel_id: str, sequence: int, step: int | str) -> str:
     return "re-" + hashlib.sha256(f"{name}\n{channel_id}\n{sequence}\n{step}".encode()).hexdigest()[:32]
 
 
+@dataclasses.dataclass
+class _Progress:
+    """Shared by all deliveries of one message."""
+
+    is_acked: bool = False
+    is_interrupted: bool = False  # in its last reply
+
+
 class BaseDelivery(Message):
     def __init__(self, message: Message, intake: "Intake", sender: Sender) -> None:
         super().__init__(**fields_of(message))
@@ -67,7 +77,7 @@ class BaseDelivery(Message):
         self._marks = intake.marks
         self._sender = sender
         self._replies = Steps()
-        self._is_acked = False
+        self._progress = _Progress()
 
     @property
     def mentions(self) -> bool:
@@ -77,11 +87,13 @@ class BaseDelivery(Message):
     def ack(self) -> None:
         """Finishes with this message. With `auto_ack`, asking for the next one does so too."""
         self._marks.advance(self._place, self.sequence)
-        self._is_acked = True
+        self._progress.is_acked = True
 
     def _again(self) -> Self:
-        self._replies = Steps()  # The program starts over, and its replies get the same ids.
-        return self
+        """A copy, because another task may still be replying to this one."""
+        again = copy.copy(self)
+        again._replies = Steps()  # The program starts over, and its replies get the same ids.
+        return again
 
     def _note_failure(self, step: Step, raised: BaseException) -> None:
         self._replies.fail(step)
@@ -264,10 +276,10 @@ class AsyncConsumer:
     async def __anext__(self) -> AsyncDelivery:
         if not self._auto_ack and (current := self._current) is not None:
             await asyncio.sleep(0)  # A loop that never calls ack() must not starve other tasks.
-            if not (current._is_acked or self._intake._is_finished):
+            if not current._progress.is_acked:
+                if self._intake._is_finished:
+                    raise StopAsyncIteration
                 return current._again()
-            if not current._is_acked:
-                raise StopAsyncIteration
         while True:
             self._intake.finish()
             item = await anext(self._intake)
