@@ -141,7 +141,7 @@ static void commit(struct node *node, bool may_go_on)
     if (wal_staged_bytes(node->wal) >= NODE_HEAVY_BYTES) {
         node->saves.heavy_until_ns = node->now_ns + NODE_HEAVY_NS;
     }
-    wal_note_replicated(node->wal, node_replicated_index(node));
+    wal_note_consumed(node->wal, node_consumed_index(node));
     struct wal_write *write;
     int rc = wal_begin_write(node->wal, &write);
     if (rc != 0) {

@@ -345,9 +345,9 @@ int wal_commit(struct wal *wal)
     return rc == 0 ? write_now(wal, write) : rc;
 }
 
-void wal_note_replicated(struct wal *wal, uint64_t index)
+void wal_note_consumed(struct wal *wal, uint64_t index)
 {
-    wal->replicated = index;
+    wal->consumed = index;
 }
 
 int wal_begin_write(struct wal *wal, struct wal_write **out)

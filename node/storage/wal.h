@@ -129,9 +129,9 @@ uint64_t wal_staged_bytes(const struct wal *wal);
  * ERR_IO, ERR_NO_SPACE (cannot happen while wal_has_room()), ERR_NOMEM. */
 int wal_commit(struct wal *wal);
 
-/* Says that every voter has the entries up to `index`. Only their segments leave the page cache,
- * because reading one from the disk would block the owner's thread. */
-void wal_note_replicated(struct wal *wal, uint64_t index);
+/* Says that the entries up to `index` are unlikely to be read again. An aging segment with later
+ * ones stays in the page cache, because reading it from the disk would block the owner's thread. */
+void wal_note_consumed(struct wal *wal, uint64_t index);
 
 /* A commit in three steps, so that another thread can write while the owner goes on staging and
  * reading. The first takes everything that is staged. It returns NULL in `out` if nothing is

@@ -295,7 +295,7 @@ struct wal {
     uint64_t writing_first; /* 0: none */
     uint64_t writing_last;
 
-    uint64_t replicated; /* see wal_note_replicated() */
+    uint64_t consumed; /* see wal_note_consumed() */
 
     bool is_damaged;
     bool has_failed;

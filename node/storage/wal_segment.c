@@ -708,14 +708,14 @@ static int enter_segment(struct wal *wal, uint64_t size, const struct wal_roll *
     return wal_segment_add(wal, &segment);
 }
 
-/* Returns the segment that the next one pushes out of the newest, unless a voter needs it; or 0. */
+/* Returns the segment that the next one pushes out of the newest, unless it is needed; or 0. */
 static uint64_t segment_to_evict(const struct wal *wal)
 {
-    if (wal->segment_count <= CACHED_SEGMENTS || wal->replicated < wal->index.base) {
+    if (wal->segment_count <= CACHED_SEGMENTS || wal->consumed < wal->index.base) {
         return 0;
     }
     const uint64_t sequence = wal->segments[wal->segment_count - 1 - CACHED_SEGMENTS].sequence;
-    const struct wal_slot *needed = wal_index_at(&wal->index, wal->replicated + 1);
+    const struct wal_slot *needed = wal_index_at(&wal->index, wal->consumed + 1);
     return needed == NULL || needed->state == SLOT_STAGED || needed->segment > sequence ? sequence
                                                                                         : 0;
 }

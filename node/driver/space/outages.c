@@ -40,10 +40,10 @@ static struct lagging find_lagging(const struct node *node)
     return lagging;
 }
 
-raft_index node_replicated_index(const struct node *node)
+raft_index node_consumed_index(const struct node *node)
 {
     const struct lagging lagging = find_lagging(node);
-    raft_index index = wal_last_index(node->wal);
+    raft_index index = node->applied_index;
     RAFT_FOR_EACH (i, lagging.voters) {
         index = lagging.has[i] < index ? lagging.has[i] : index;
     }

@@ -27,8 +27,9 @@ struct node_outages {
 bool node_is_large(const struct node *node, uint64_t bytes);
 /* Returns how far the log may be cut, `target` at most. */
 raft_index node_keep_for_outages(struct node *node, raft_index target);
-/* Returns the last entry that every other voter is known to have. */
-raft_index node_replicated_index(const struct node *node);
+/* Returns the last entry that this node has applied, and that no voter it knows to be behind lacks.
+ * It is unlikely to read the log up to there again. */
+raft_index node_consumed_index(const struct node *node);
 /* Notes that the log's first index has moved, for whatever reason. */
 void node_note_log_cut(struct node *node);
 /* Keeps the log for a peer that has connected, even if it was given up: it needs what follows its

@@ -133,6 +133,22 @@ static void test_nothing_is_kept_while_all_are_present(void **state)
     assert_cut();
 }
 
+static void test_entries_are_consumed_only_when_no_voter_lacks_them(void **state)
+{
+    const int present[] = {scene.leader, scene.follower};
+    miss_mib(1);
+    for (size_t i = 0; i < 2; i++) {
+        assert_true(node_consumed_index(scene.net->nodes[present[i]].node) <=
+                    wal_last_index(scene.net->nodes[scene.absent].wal));
+    }
+    net_rejoin(scene.net, scene.absent);
+    net_run(scene.net, NS_PER_S);
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(node_consumed_index(scene.net->nodes[present[i]].node),
+                         net_status(scene.net, scene.leader).applied_index);
+    }
+}
+
 static void test_the_next_leader_brings_a_voter_up_to_date_from_its_log(void **state)
 {
     miss_mib(10);
@@ -278,6 +294,7 @@ int main(void)
     log_set_fd(open("/dev/null", O_WRONLY));
     const struct CMUnitTest tests[] = {
         TEST(test_nothing_is_kept_while_all_are_present),
+        TEST(test_entries_are_consumed_only_when_no_voter_lacks_them),
         TEST(test_the_next_leader_brings_a_voter_up_to_date_from_its_log),
         TEST(test_a_follower_keeps_the_log_for_a_connected_voter_that_falls_behind),
         TEST(test_a_log_that_is_no_longer_needed_goes_a_segment_at_a_time),

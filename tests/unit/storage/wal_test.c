@@ -174,9 +174,9 @@ static void evict_and_note(struct fs *fs, const char *path)
     fs_posix()->ops->evict(fs, path);
 }
 
-static void test_older_segments_leave_the_page_cache_unless_a_voter_needs_them(void **state)
+static void test_older_segments_leave_the_page_cache_unless_they_are_needed(void **state)
 {
-    enum { COUNT = 14, REPLICATED_MAX = 4 };
+    enum { COUNT = 14, CONSUMED_MAX = 4 };
     static struct fs_ops ops;
     static struct fs fs = {.ops = &ops};
     struct place *place = *state;
@@ -186,10 +186,10 @@ static void test_older_segments_leave_the_page_cache_unless_a_voter_needs_them(v
     reopen(place, WAL_NEW);
     for (uint64_t index = 1; index <= COUNT; index++) {
         stage(place, index, 1, 40000); /* one for each segment, which has the same number */
-        wal_note_replicated(place->wal, index > 3 && index < COUNT ? REPLICATED_MAX : index - 1);
+        wal_note_consumed(place->wal, index > 3 && index < COUNT ? CONSUMED_MAX : index - 1);
         evicted = 0;
         assert_int_equal(wal_commit(place->wal), 0);
-        const bool is_needed = index > 5 + REPLICATED_MAX && index < COUNT;
+        const bool is_needed = index > 5 + CONSUMED_MAX && index < COUNT;
         assert_int_equal(evicted, index > 5 && !is_needed ? index - 5 : 0);
     }
     for (uint64_t index = 1; index <= COUNT; index++) {
@@ -621,7 +621,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_only_segments_of_small_commits_bypass_the_page_cache,
                                         setup, teardown),
-        TEST(test_older_segments_leave_the_page_cache_unless_a_voter_needs_them),
+        TEST(test_older_segments_leave_the_page_cache_unless_they_are_needed),
         TEST(test_an_empty_directory_is_new_until_something_is_committed),
         TEST(test_committed_entries_are_there_after_reopening),
         TEST(test_a_commit_beside_the_owner_is_durable_when_it_has_ended),
