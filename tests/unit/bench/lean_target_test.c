@@ -1,4 +1,5 @@
 /* The target of lean-send, against a server that goes away. */
+#include "base/check.h"
 #include "bench/load/load.h"
 #include "bench/load/targets.h"
 
@@ -19,6 +20,7 @@ static void test_calls_fail_when_the_connection_is_lost(void **state)
     struct sockaddr_in where = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t size = sizeof(where);
     const int listener = socket(AF_INET, SOCK_STREAM, 0);
+    CHECK(listener >= 0);
     assert_int_equal(bind(listener, (struct sockaddr *)&where, size), 0);
     assert_int_equal(listen(listener, 1), 0);
     assert_int_equal(getsockname(listener, (struct sockaddr *)&where, &size), 0);

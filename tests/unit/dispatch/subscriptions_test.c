@@ -209,13 +209,20 @@ static void test_small_pages_leave_no_message_out(void **state)
 {
     struct testing *testing = *state;
     struct listening listening;
-    send_many(&testing->chat, "g", 0, 1000);
+    static const size_t sizes[] = {7000, 7000, 7000, 20000, 10};
+    static const uint64_t page_ends[] = {2, 3, 4, 104, 204, 304, 305};
+    static char text[20001];
+    for (size_t i = 0; i < sizeof(sizes) / sizeof(*sizes); i++) {
+        memset(text, 'x', sizes[i]);
+        text[sizes[i]] = '\0';
+        apply(&testing->chat, send_command("g", "", text));
+    }
+    send_many(&testing->chat, "g", 5, 300);
     open_behind(testing, &listening, 0);
     CHANGE(listening.wants_small_pages = true);
-    next_page(&listening);
-    assert_in_range(listening.received, 2, 499);
-    while (listening.received < 1000) {
+    for (size_t i = 0; i < sizeof(page_ends) / sizeof(*page_ends); i++) {
         next_page(&listening);
+        assert_int_equal(listening.received, page_ends[i]);
     }
     close_listening(&listening);
 }
