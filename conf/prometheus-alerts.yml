@@ -259,14 +259,13 @@ groups:
           description: The destination is full, slow or unreachable. raftogramctl status shows the cause.
 
       - alert: RaftogramBackupTooOld
-        # A backup that a wrong clock has dated in the future is of unknown age.
         expr: >
           abs(time() - raftogram_backup_last_success_timestamp_seconds) > 2 * raftogram_backup_interval_seconds
           unless raftogram_backup_interval_seconds == 0
         for: 30m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }}: the last good backup is older than two intervals"
+          summary: "{{ $labels.instance }}: the last good backup is older than two intervals, or dated in the future"
           description: Whatever was written since then is in no backup. raftogramctl status shows the cause.
 
       - alert: RaftogramBackupDamaged

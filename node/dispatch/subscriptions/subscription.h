@@ -8,7 +8,7 @@
 
 #include "dispatch/dispatch_internal.h"
 
-/* Even as JSON with every byte escaped, a socket takes it (NET_KERNEL_UNSENT_BYTES_MAX). */
+/* Even as JSON with every byte escaped, it is below NET_KERNEL_UNSENT_BYTES_MAX. */
 #define SMALL_PAGE_BYTES (16u << 10)
 
 struct dispatch_subscription {
