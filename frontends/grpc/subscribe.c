@@ -92,6 +92,16 @@ static void on_page(void *context, struct message_page *page)
     (void)send_page(call, page, encoded);
 }
 
+/* A stream cannot wait for memory. With whole pages, a few dozen stalled ones would fill what is
+ * left. */
+static bool may_read(void *context, bool *wants_small_page)
+{
+    const struct subscribe_call *subscribe = context;
+    *wants_small_page =
+        budget_is_short(net_memory(h2_server_net(subscribe->call.frontend->server)));
+    return true;
+}
+
 /* No page is ready: ends the turn. */
 static void on_idle(void *context)
 {
@@ -114,6 +124,7 @@ static void run(struct call *call, ProtobufCMessage *request)
         .opened = on_opened,
         .page = on_page,
         .idle = on_idle,
+        .may_read = may_read,
         .ended = call_on_ended,
         .closed = call_on_released,
         .context = subscribe,
