@@ -44,7 +44,8 @@ static bool charge(struct session *session, struct answer *answer)
     size_t bytes = answer->body.capacity;
     if (answer->is_admitted || answer->body.size <= SMALL_ANSWER_BYTES) {
         budget_take_over(memory, bytes);
-    } else if (!budget_take_for(memory, owner, BUDGET_BULK, bytes)) {
+    } else if (!budget_take_for(memory, owner, answer->is_urgent ? BUDGET_CALL : BUDGET_BULK,
+                                bytes)) {
         buf_finish(&answer->body);
         answer->is_packed = false;
         return false;

@@ -69,6 +69,7 @@ struct answer {
     struct buf body;
     struct budget_claim claim; /* of the body, once it waits for the client */
     bool is_admitted;          /* it comes from dispatch, and is not refused for its size */
+    bool is_urgent;            /* it may use the memory that is kept for new calls */
     struct bytes shared;       /* replaces `body`; lives as long as the program */
     bool has_etag;
     bool is_immutable; /* its URL never has other content */

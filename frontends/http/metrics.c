@@ -447,6 +447,7 @@ void serve_metrics(struct http_frontend *frontend, const struct request *request
     dispatch_get_metrics(frontend->dispatch, &metrics);
     struct buf *out = &answer->body;
     answer->content_type = "text/plain; version=0.0.4; charset=utf-8";
+    answer->is_urgent = true; /* they are needed most when memory is short */
     append_head(out, "raftogram_build_info", "gauge", "1, with the version as a label.");
     buf_append_text(out, "raftogram_build_info{version=\"" RAFTOGRAM_VERSION "\"} 1\n");
     /* A released metric keeps its set of labels. */
