@@ -17,6 +17,13 @@ from raftogram.v1 import messaging_pb2 as pb
 PATIENCE_S = 20
 
 
+def reject(context, code, reason, **metadata):
+    status = status_pb2.Status(details=[any_pb2.Any()])
+    status.details[0].Pack(error_details_pb2.ErrorInfo(domain="raftogram", reason=reason, metadata=metadata))
+    context.set_trailing_metadata([("grpc-status-details-bin", status.SerializeToString())])
+    context.abort(code, reason)
+
+
 class Node(messaging_pb2_grpc.MessengerServicer, cluster_pb2_grpc.ClusterServicer):
     """Has one channel. While `may_store` or `may_discover` is clear, those calls get no response."""
 
@@ -53,11 +60,10 @@ class Node(messaging_pb2_grpc.MessengerServicer, cluster_pb2_grpc.ClusterService
     def SendMessages(self, request, context):
         self.arrivals.put(request)
         if not self.is_upgraded and (len(request.messages) > 1 or request.messages[0].target_sequence):
-            status = status_pb2.Status(details=[any_pb2.Any()])
-            status.details[0].Pack(error_details_pb2.ErrorInfo(domain="raftogram", reason="MEMBER_TOO_OLD"))
-            context.set_trailing_metadata([("grpc-status-details-bin", status.SerializeToString())])
-            context.abort(grpc.StatusCode.UNAVAILABLE, "too old")
+            reject(context, grpc.StatusCode.UNAVAILABLE, "MEMBER_TOO_OLD")
         self.may_store.wait()
+        if request.messages[0].channel_id == "missing":
+            reject(context, grpc.StatusCode.NOT_FOUND, "CHANNEL_NOT_FOUND", item="0")
         with self._changed:
             for message in request.messages:
                 if message.client_message_id not in self._ids:

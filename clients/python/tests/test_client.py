@@ -313,3 +313,13 @@ def test_a_failed_mail_is_not_repeated():
 def test_a_timeout_has_the_metadata_of_the_last_failure():
     refusal = raftogram.Error("try again", grpc.StatusCode.UNAVAILABLE, "NO_QUORUM", metadata={"clocks_differ": "true"})
     assert raftogram.DeadlineExceededError(refusal).metadata == {"clocks_differ": "true"}
+
+
+def test_a_lone_rejection_does_not_make_later_messages_go_one_by_one(node, client):
+    node.may_store.clear()
+    futures = [client.submit("missing", "first")]
+    node.await_send()
+    futures += [client.submit("missing", "later") for _ in range(100)]
+    node.may_store.set()
+    assert {future.exception().reason for future in futures} == {"CHANNEL_NOT_FOUND"}
+    assert node.arrivals.qsize() == 1

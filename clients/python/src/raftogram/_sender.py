@@ -281,6 +281,7 @@ class Sender:
             return
         is_in_the_way = error.reason == "MEMBER_TOO_OLD" and (len(batch) > 1 or any(map(self._holds_back, batch)))
         is_final = is_in_the_way or not await self._retry.recover(error)
+        rejected: list[_Pending] = []
         if is_final:
             self._retry.succeeded()
             if not batch or error.code is StatusCode.UNAUTHENTICATED:
@@ -295,8 +296,9 @@ class Sender:
             for pending in rejected:
                 pending.fail(error)
         # A smaller batch isolates a rejected message, and gets over a slow link in time.
+        is_isolating = is_final and 2 * len(rejected) < len(batch)
         is_slow = error.code is StatusCode.DEADLINE_EXCEEDED and sum(p.size for p in batch) > _SLOW_BATCH_BYTES
-        if batch and (is_final or is_slow):
+        if is_isolating or is_slow:
             self._batch_limit = max(1, len(batch) // 2)
         self._requeue()
 
