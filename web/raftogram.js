@@ -1405,9 +1405,10 @@ export class Client {
     const culprit = batch[batch.length === 1 ? 0 : error.data.item];
     // One by one, each message to a missing channel would hold up the queue for a commit.
     const isAlike = (send) => ['CHANNEL_NOT_FOUND', 'CHANNEL_MOVED'].includes(error.reason) && send.channelId === culprit.channelId;
-    if (culprit) batch.filter((send) => send === culprit || isAlike(send)).forEach((send) => this.#endSend(send, error));
-    else if (error.code === Status.UNIMPLEMENTED || error.code === METHOD_NOT_FOUND) this.#canBatch = false;
-    this.#batchMax = Math.ceil(batch.length / 2);
+    const failed = culprit ? batch.filter((send) => send === culprit || isAlike(send)) : [];
+    failed.forEach((send) => this.#endSend(send, error));
+    if (!culprit && (error.code === Status.UNIMPLEMENTED || error.code === METHOD_NOT_FOUND)) this.#canBatch = false;
+    if (2 * failed.length < batch.length) this.#batchMax = Math.ceil(batch.length / 2);
     this.#planBatch();
   }
 

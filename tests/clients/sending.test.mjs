@@ -79,7 +79,9 @@ describe('sending', () => {
     const first = await commitIndex();
     await scene.each(async (driver) => {
       const messages = [...numbered(COUNT).map((text) => ({ channel: 'absent', text })), { channel: await scene.channel(), text: 'x' }];
-      const results = await (await scene.connect(driver)).call('send', { messages });
+      const client = await scene.connect(driver);
+      await client.sendError({ channel: 'absent', text: 'a batch of one, which must not limit the next' });
+      const results = await client.call('send', { messages });
       assert.deepEqual(results.map(({ sequence, error }) => sequence ?? error.reason), [...Array(COUNT).fill('CHANNEL_NOT_FOUND'), 1]);
     });
     assert.ok(await commitIndex() - first < COUNT, 'a library has used a log entry for each rejection');
