@@ -17,6 +17,7 @@
 struct subscribe_call {
     struct call call; /* first */
     struct dispatch_subscription *subscription;
+    uint32_t owner;
     struct net_task opened;
     struct heartbeat heartbeat;
     struct h2_metadata headers[2];
@@ -92,13 +93,14 @@ static void on_page(void *context, struct message_page *page)
     (void)send_page(call, page, encoded);
 }
 
-/* A stream cannot wait for memory. With whole pages, a few dozen stalled ones would fill what is
- * left. */
+/* A stream cannot wait for memory, and with whole pages a few dozen stalled ones would fill what is
+ * left. Beyond their level a whole page ends the stream, which keeps the rest for new calls. */
 static bool may_read(void *context, bool *wants_small_page)
 {
     const struct subscribe_call *subscribe = context;
+    const struct budget *memory = net_memory(h2_server_net(subscribe->call.frontend->server));
     *wants_small_page =
-        budget_is_short(net_memory(h2_server_net(subscribe->call.frontend->server)));
+        budget_is_short(memory) && budget_has_room(memory, subscribe->owner, BUDGET_PREFERRED);
     return true;
 }
 
@@ -130,6 +132,7 @@ static void run(struct call *call, ProtobufCMessage *request)
         .context = subscribe,
         .format = page_format(call),
     };
+    subscribe->owner = dispatch_owner_of(&call->caller);
     call_ref(call);
     int rc =
         dispatch_subscribe(call->frontend->dispatch, &call->caller, request,

@@ -92,6 +92,11 @@ bool budget_take_for(struct budget *budget, uint32_t owner, enum budget_use use,
     return budget_take_sparing(budget, bytes, spare_bytes_of(budget, owner, use));
 }
 
+bool budget_has_room(const struct budget *budget, uint32_t owner, enum budget_use use)
+{
+    return budget_used(budget) + spare_bytes_of(budget, owner, use) < budget->limit_bytes;
+}
+
 static int64_t tallied(uint64_t bytes)
 {
     return bytes >= TALLIED_BYTES_MIN ? (int64_t)bytes : 0;

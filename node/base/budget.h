@@ -62,6 +62,8 @@ bool budget_is_short(const struct budget *budget);
 /* As budget_take(), if enough stays free for more urgent uses and for lighter owners. The caller
  * attributes the bytes if it keeps them for long. */
 bool budget_take_for(struct budget *budget, uint32_t owner, enum budget_use use, uint64_t bytes);
+/* True if the owner could take a little for that use now. */
+bool budget_has_room(const struct budget *budget, uint32_t owner, enum budget_use use);
 /* Replaces the claim's owner and bytes. The caller takes and gives those bytes itself. */
 void budget_attribute(struct budget *budget, struct budget_claim *claim, uint32_t owner,
                       uint64_t bytes);

@@ -45,19 +45,18 @@ async function start(t, count) {
     assert.deepEqual(sequences, Array.from({ length: READ + 1 }, (_, i) => count - READ + i + 1));
   }
 
-  // Each stream takes one byte of its first page.
-  async function stallStreams(streams) {
-    for (let i = 0; i < streams; i += 1) {
-      const session = http2.connect(`http://${node.grpc}`, { settings: { initialWindowSize: 1 } }).on('error', () => {});
-      closers.push(() => session.destroy());
-      const headers = { ':method': 'POST', ':path': '/raftogram.v1.Messenger/Subscribe', 'content-type': 'application/grpc' };
-      const stream = session.request({ ...headers, ...member(`stalled${i}`) }).on('error', () => {}).end(frame('{"channelId": "a"}'));
-      await Promise.race([once(stream, 'readable'), once(stream, 'close')]);
-      assert.equal(stream.readableLength, 1, `stream ${i} has got no page`);
-    }
+  // The stream takes one byte of its first page. `bytes` resolves to 1 then, or to 0 if it ends without a page.
+  async function stallStream(name, request) {
+    const session = http2.connect(`http://${node.grpc}`, { settings: { initialWindowSize: 1 } }).on('error', () => {});
+    closers.push(() => session.destroy());
+    const headers = { ':method': 'POST', ':path': '/raftogram.v1.Messenger/Subscribe', 'content-type': 'application/grpc' };
+    const stream = session.request({ ...headers, ...member(name) }).on('error', () => {}).end(frame(JSON.stringify(request)));
+    const bytes = new Promise((done) => { stream.on('readable', () => done(stream.readableLength)).on('close', () => done(0)); });
+    await once(stream, 'response');
+    return { bytes };
   }
   const scrape = async () => (await fetch(`http://${node.http}/metrics`, { headers: { ...team.operator, 'accept-encoding': 'identity' } })).text();
-  return { writer, open, stallStreams, scrape, assertOthersAreServed };
+  return { writer, open, stallStream, scrape, assertOthersAreServed };
 }
 
 test('a reader does not wait until stalled WebSockets are disconnected', async (t) => {
@@ -71,15 +70,19 @@ test('a reader does not wait until stalled WebSockets are disconnected', async (
 });
 
 test('stalled gRPC streams leave memory for further ones, and for a reader', async (t) => {
-  const { stallStreams, assertOthersAreServed } = await start(t, 100);
-  await stallStreams(150);
+  const { stallStream, assertOthersAreServed } = await start(t, 100);
+  for (let i = 0; i < 150; i += 1) assert.equal(await (await stallStream(`stalled${i}`, { channelId: 'a' })).bytes, 1, `stream ${i}`);
   await assertOthersAreServed();
 });
 
-test('/metrics is served when there is no memory for pages', async (t) => {
-  const { writer, stallStreams, scrape } = await start(t, 20);
+test('sends and /metrics are served when there is no memory for pages', { timeout: 60000 }, async (t) => {
+  const { writer, stallStream, scrape } = await start(t, 20);
   for (const method of USED) await writer.call(method, {}).catch(() => {});
-  await stallStreams(140);
+  const streams = [];
+  for (let i = 0; i < 500; i += 1) streams.push(await stallStream(`stalled${i}`, { channelId: 'a', liveOnly: true }));
+  await writer.call('SendMessages', { messages: Array(20).fill({ channelId: 'a', text: 'x'.repeat(40000) }) });
+  await Promise.all(streams.map(({ bytes }) => bytes));
+  await writer.call('SendMessage', { channelId: 'a', text: 'x'.repeat(60000) });
   const metrics = await scrape();
   assert.ok(metrics.length > 65536, metrics.slice(0, 100)); // smaller responses are never refused
 });
