@@ -36,8 +36,10 @@ def test_without_auto_ack_a_message_comes_again_until_ack(node):
 
     async def body(client):
         async with client.consume("c", name="bot", auto_ack=False) as consumer:
-            for _ in range(2):
+            for tries in range(3):
                 message = await anext(consumer)
+                assert getattr(message, "tries", 0) == tries
+                message.tries = tries + 1
                 assert await message.reply("answer") == 3
             message.ack()
             assert [(await anext(consumer)).text for _ in range(2)] == ["second", "second"]

@@ -158,7 +158,7 @@ class Consumer:
         if (current := self._current) is not None and self._is_unfinished(current):
             if self._intake._is_finished:
                 raise StopIteration
-            again = current._again()
+            again = self._current = current._again()
             again._progress.is_interrupted = False
             return again
         self._current = None

@@ -279,7 +279,8 @@ class AsyncConsumer:
             if not current._progress.is_acked:
                 if self._intake._is_finished:
                     raise StopAsyncIteration
-                return current._again()
+                self._current = current._again()
+                return self._current
         while True:
             self._intake.finish()
             item = await anext(self._intake)
