@@ -1409,6 +1409,7 @@ export class Client {
     failed.forEach((send) => this.#endSend(send, error));
     if (!culprit && (error.code === Status.UNIMPLEMENTED || error.code === METHOD_NOT_FOUND)) this.#canBatch = false;
     if (2 * failed.length < batch.length) this.#batchMax = Math.ceil(batch.length / 2);
+    else if (failed.length === batch.length) this.#batchMax = Math.min(Math.floor(this.#batchCeiling), this.#batchMax * 2);
     this.#planBatch();
   }
 

@@ -126,6 +126,8 @@ func (s *sender) reject(frame []*Pending, e *Error) {
 	// Smaller frames find the culprit if the error does not name it, and resend less if many messages are invalid.
 	if 2*failed < len(frame) {
 		s.frameLimit = len(frame) / 2
+	} else if failed == len(frame) {
+		s.frameLimit = min(2*s.frameLimit, int(s.ceiling))
 	}
 }
 

@@ -80,7 +80,8 @@ describe('sending', () => {
     await scene.each(async (driver) => {
       const messages = [...numbered(COUNT).map((text) => ({ channel: 'absent', text })), { channel: await scene.channel(), text: 'x' }];
       const client = await scene.connect(driver);
-      await client.sendError({ channel: 'absent', text: 'a batch of one, which must not limit the next' });
+      // Isolating these rejections makes the batches small, which must not last.
+      await client.call('send', { messages: numbered(4).map((text) => ({ channel: `absent-${text}`, text })) });
       const results = await client.call('send', { messages });
       assert.deepEqual(results.map(({ sequence, error }) => sequence ?? error.reason), [...Array(COUNT).fill('CHANNEL_NOT_FOUND'), 1]);
     });

@@ -300,6 +300,8 @@ class Sender:
         is_slow = error.code is StatusCode.DEADLINE_EXCEEDED and sum(p.size for p in batch) > _SLOW_BATCH_BYTES
         if is_isolating or is_slow:
             self._batch_limit = max(1, len(batch) // 2)
+        elif len(rejected) == len(batch) > 0:
+            self._batch_limit = min(2 * self._batch_limit, int(self._batch_ceiling))
         self._requeue()
 
     def _holds_back(self, refused: _Pending) -> bool:
