@@ -68,8 +68,7 @@ usage: ./do COMMAND [ARGUMENT...]
                    what is out of date
   lint [FILE...]   linters and type checkers, on all files or the named ones, except those listed in
                    scripts/lint/exempt.txt
-  format [--check] [FILE...]
-                   clang-format over our sources; with --check only list unformatted files
+  format [FILE...] format C with clang-format, and JavaScript that is not exempt with Prettier
   clean            remove what the other commands built (not data/)
   help             this text
 END

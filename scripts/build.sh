@@ -41,20 +41,34 @@ formatted_files() {
     find node frontends ctl tests bench release -name '*.[ch]' -not -path '*/node_modules/*' 2>/dev/null | sort
 }
 
-# do_format [--check] [FILE...]: with the version of `setup`, so that all releases of Debian format alike.
-do_format() {
-    local program=$TOOLS/python/bin/clang-format options=(-i) file files
+# clang_format [--check] [FILE...]: with the version of `setup`, so that all releases of Debian format alike.
+clang_format() {
+    local program=$TOOLS/python/bin/clang-format options=(-i) files
     [[ -x $program ]] || program=clang-format
     if [[ ${1:-} == --check ]]; then
         options=(--dry-run -Werror)
         shift
     fi
     files=("$@")
-    for file in "$@"; do
-        [[ $file == *.[ch] ]] || fail "format: $file is not a C file, and clang-format would garble it"
-    done
     (($# > 0)) || mapfile -t files < <(formatted_files)
     printf '%s\0' "${files[@]}" | xargs -0 -n 200 -P "$(nproc)" "$program" "${options[@]}"
+}
+
+# do_format [FILE...]
+do_format() {
+    local file c_files=() scripts=()
+    for file in "$@"; do
+        case $file in
+        *.[ch]) c_files+=("$file") ;;
+        *.js | *.[cm]js) scripts+=("$file") ;;
+        *) fail "format: $file is neither C nor JavaScript" ;;
+        esac
+    done
+    (($# > 0 && ${#c_files[@]} == 0)) || clang_format "${c_files[@]}"
+    (($# == 0 || ${#scripts[@]} > 0)) || return 0
+    ensure_node
+    setup_packages scripts/lint
+    run_linters --format "${scripts[@]}"
 }
 
 do_clean() {

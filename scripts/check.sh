@@ -65,12 +65,12 @@ run_check() {
 check_sources() {
     local files=() formatted=()
     if (($1)); then
-        run_check format do_format --check
+        run_check format clang_format --check
         mapfile -t files < <(recent_c_files | existing)
     else
         mapfile -t files < <(printf '%s\n' "${CHANGED[@]}" | existing)
         mapfile -t formatted < <(formatted_files | grep -Fxf <(printf '%s\n' "${files[@]}"))
-        ((${#formatted[@]} == 0)) || run_check format do_format --check "${formatted[@]}"
+        ((${#formatted[@]} == 0)) || run_check format clang_format --check "${formatted[@]}"
     fi
     run_check "mutants apply" tests/sim/mutants.py --build "$BUILD" --check
     run_check "generated files" do_generate --check

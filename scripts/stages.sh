@@ -44,7 +44,7 @@ stage_layers() {
 }
 
 prepare_format() {
-    was_checked format || do_format --check
+    was_checked format || clang_format --check
 }
 
 prepare_lint() {

@@ -98,6 +98,12 @@ def eslint(files: list[Path]) -> list[Job]:
     return [Job("eslint", [NODE_MODULES / ".bin/eslint", *options, *files])] if files else []
 
 
+def prettier(files: list[Path], *, rewrites: bool = False) -> list[Job]:
+    options = [f"--config={ROOT}/.prettierrc.json", f"--ignore-path={ROOT}/.prettierignore", "--parser=babel",
+               "--log-level=warn", "--write" if rewrites else "--check"]
+    return [Job("prettier", [NODE_MODULES / ".bin/prettier", *options, *files])] if files else []
+
+
 def ruff(files: list[Path]) -> list[Job]:
     options = [f"--config={HERE}/ruff.toml", "--no-cache"]
     return [Job("ruff", [PYTHON_BIN / "ruff", "check", *options, *files])] if files else []

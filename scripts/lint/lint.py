@@ -26,6 +26,7 @@ def plan_jobs(files: list[Path], exempt_files: set[Path], build: Path, scratch: 
         *checkers.tsc(typed["javascript"], exempt_files),
         *checkers.mypy(typed["python"], exempt_files, scratch),
         *checkers.eslint(linted["javascript"]),
+        *checkers.prettier(linted["javascript"]),
         *checkers.ruff(linted["python"]),
         *checkers.shellcheck(linted["shell"]),
         *checkers.gofmt(linted["go"]),
@@ -42,9 +43,17 @@ def check_list(exempt_list: exempt.ExemptList) -> list[str]:
     return errors
 
 
+def format_javascript(files: list[Path]) -> int:
+    jobs = checkers.prettier([file for file in files if sources.language(file) == "javascript"], rewrites=True)
+    findings = "".join(job.run() for job in jobs)
+    print(findings, end="")
+    return 1 if findings else 0
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(prog="./do lint", description=__doc__)
     parser.add_argument("--build", type=Path, required=True, help=argparse.SUPPRESS)
+    parser.add_argument("--format", action="store_true", help=argparse.SUPPRESS)
     parser.add_argument("--tidy-only", action="store_true", help="run only clang-tidy")
     parser.add_argument("--tidy-max", type=int, metavar="N",
                         help="run clang-tidy on only the first N files that have not passed before")
@@ -58,7 +67,7 @@ def main() -> int:
     exempt_list = exempt.parse(exempt.LIST.read_text())
     exempt_files = {entry.path for entry in exempt_list.entries}
     failed = set()
-    has_list = not arguments.tidy_only and (not named or exempt.LIST in named)
+    has_list = not (arguments.tidy_only or arguments.format) and (not named or exempt.LIST in named)
     if has_list and (errors := check_list(exempt_list)):
         print(*errors, sep="\n")
         failed.add(exempt.LIST.name)
@@ -70,6 +79,8 @@ def main() -> int:
     if arguments.tidy_max == 0:
         candidates = [file for file in candidates if sources.language(file) != "c"]
     files = [file for file in candidates if file not in exempt_files]
+    if arguments.format:
+        return format_javascript(files)
     with tempfile.TemporaryDirectory() as scratch, ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         jobs = plan_jobs(files, exempt_files, arguments.build, Path(scratch))
         tidy = [job for job in jobs if job.tool == "clang-tidy"]

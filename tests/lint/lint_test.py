@@ -49,6 +49,7 @@ class Tools(Tree):
             ("clang-tidy", "tests/a.c", '#include <stdlib.h>\nint f(void) { return atoi("1"); }\n', "cert-err34-c"),
             ("eslint", "tests/a.test.mjs", "missing();\n", "no-undef"),
             ("eslint", "tests/node_script", "#!/usr/bin/env node\nconst unused = 1;\n", "no-unused-vars"),
+            ("prettier", "tests/ugly.test.mjs", "export const  ugly=1\n", "ugly.test.mjs"),
             ("ruff", "tests/a.py", "import os\n", "F401"),
             ("ruff", "tests/python_script", "#!/usr/bin/env python3\nmissing()\n", "F821"),
             ("shellcheck", "tests/shell_script", UNQUOTED_SHELL, "SC2086"),
